@@ -83,7 +83,7 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_FINISHED "finished"   /* conflict: the patch is for a stream that has finished */
 #define FAULT_DETAIL_EXPECTED "expected"   /* conflict: the metadata does not match if_metadata */
 #define FAULT_DETAIL_PATCHED "patched"     /* invalid: the metadata would be too large after the patch */
-#define FAULT_DETAIL_EXISTS "exists"       /* conflict: the chat to create exists without the requested timer */
+#define FAULT_DETAIL_EXISTS "exists" /* conflict: the chat to create exists without the requested timer or locks */
 #define FAULT_DETAIL_NO_STREAM "no_stream" /* unsupported: a member who is under slow mode cannot stream */
 #define FAULT_DETAIL_REACTIONS "reactions" /* invalid: the member or the message has too many reactions */
 #define FAULT_DETAIL_PINS "pins"           /* invalid: the chat has too many pinned messages */

@@ -136,7 +136,7 @@ test('chat metadata follows the rule `rename` and is hidden from former members'
 test('user metadata stays until the backend replaces or removes it', async () => {
   await call(null, 'user.set', { user: 'ann', metadata: { verified: true } });
   await call(null, 'user.set', { user: 'ann', name: 'Ann' });
-  await call('ann', 'card.set', { avatar: 'a/1', metadata: { verified: 'very' } });
+  await call('ann', 'card.set', { avatar: 'a/1', metadata: { verified: 'very' }, strict: false });
   assert.deepEqual((await call('bob', 'card', { user: 'ann' })).metadata, { verified: true });
   await call(null, 'user.set', { user: 'ann', metadata: {} });
   assert.equal((await call('bob', 'card', { user: 'ann' })).metadata, undefined);

@@ -61,7 +61,7 @@ test('the entries of a converted group do not name its subscribers', async () =>
   const { seq } = await call('shop', 'chat.rules', { chat, read: 'anyone' });
   for (const user of ['shop', 'mal', 'viewer']) {
     for (const type of ['history', 'chat.get', 'chat.peek', 'heads', 'chat.join']) {
-      const text = JSON.stringify(await call(user, type, { chat, chats: [chat] }));
+      const text = JSON.stringify(await call(user, type, type === 'heads' ? { chats: [chat] } : { chat }));
       assert.ok(text.includes(chat), text);
       assert.equal(text.includes('customer'), user === 'shop', `${type} as ${user}: ${text}`);
     }

@@ -14,7 +14,7 @@ const keys = {};
 let server;
 
 before(async () => {
-  server = await startServer({ settings: { CLUSTER_ACCOUNTS: 'on' } });
+  server = await startServer({ settings: { CLUSTER_ACCOUNTS: 'known' } });
   const conf = `${server.data}/cluster.conf`;
   const text = readFileSync(conf, 'utf8').replace(/tenants = .*/, 'tenants = "default org-listed org-* team-*"');
   writeFileSync(conf, `${text}\ntenant\n    org-*\n        user_search = 1\n`);
@@ -104,6 +104,7 @@ test('a report names its tenant only in a family, and the commands select by it'
 });
 
 test('a request without a credential creates nothing in a family, but serves its users', async () => {
+  await server.restart({ CLUSTER_ACCOUNTS: 'on' });
   const account = { user: 'eve', password: 'correct horse' };
   const secret = 's'.repeat(32);
   const tenant = 'org-new';
@@ -115,6 +116,7 @@ test('a request without a credential creates nothing in a family, but serves its
   assert.doesNotMatch(JSON.stringify(await callOk(keys.family, 'user.list', { tenant })), /eve|visitor/);
 
   await callOk(null, 'account.create', { ...account, tenant: 'org-listed' });
+  await server.restart();
   await callOk(keys.family, 'account.password', { tenant, as: 'eve', new_password: account.password });
   const { token } = await callOk(null, 'account.login', { ...account, tenant });
   const { chat } = await callOk(token, 'chat.create', { client_msg_id: 'c', name: 'Lobby' });

@@ -31,7 +31,7 @@ plan
 let server, backend, config, customerKey;
 
 before(async () => {
-  const settings = { CLUSTER_TENANTS: 'default org-*', CLUSTER_ACCOUNTS: 'on', MEDIA_FREE_MIN_MIB: 1 };
+  const settings = { CLUSTER_TENANTS: 'default org-*', CLUSTER_ACCOUNTS: 'known', MEDIA_FREE_MIN_MIB: 1 };
   server = await startServer({ settings });
   config = join(server.data, 'cluster.conf');
   appendFileSync(config, SECTIONS);

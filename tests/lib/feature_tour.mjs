@@ -1,9 +1,11 @@
 // Sends the writes that ordinary load lacks, so that an upgrade test can compare the rows that two versions produce from
 // them. When a fix changes rows from a new level on, add the requests that it affects here.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { callApi } from './api.mjs';
 import { until } from './cluster.mjs';
+import { logIn } from './login.mjs';
 
 // `phase` makes the names of the users unique.
 export async function tourFeatures(cluster, phase) {
@@ -141,6 +143,12 @@ export async function tourFeatures(cluster, phase) {
   const inherited = await call(owner, 'chat.create', { kind: 'group', name: phase, members: [marked, member] });
   await call(marked, 'chats', {}, { rights: 'parley-guest' });
   await call(owner, 'chat.leave', { chat: inherited.chat });
+
+  // Devices record each kind of token, and keep the record when they log in again.
+  const traveller = `traveller|${phase}`;
+  for (const claims of [{ jti: randomUUID() }, { device: 'phone', jti: randomUUID() }, { iat: 1 }])
+    (await logIn(cluster, cluster.token(traveller, claims), 'phone')).close();
+  spawnSync(cluster.binary, ['revoke', '--user', traveller, '--device', 'phone', '--data', cluster.data]);
 
   // An admin removes a reaction.
   const room = await call(owner, 'chat.create', { kind: 'group', name: phase, members: [member] });

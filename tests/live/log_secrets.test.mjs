@@ -118,7 +118,7 @@ test('requests with canaries in every field succeed', async () => {
     client_msg_id: id(),
     kind: 'group',
     name: word('name of a group'),
-    members: ['bob', 'cyd'],
+    members: ['bob'],
   });
   await ann.request('chat.update', { chat: group.chat, client_msg_id: id(), name: word('new name of a group') });
   await ann.request('send', {

@@ -82,7 +82,7 @@ test('every request that is not a read is classified, and so is every field of a
 
 test('each listed request has its lines, and the restored cluster accepts them', async (t) => {
   const dir = tempDir('undone');
-  const settings = { CLUSTER_ACCOUNTS: 'on', BACKUP_INTERVAL_S: 1 };
+  const settings = { CLUSTER_ACCOUNTS: 'known', BACKUP_INTERVAL_S: 1 };
   const server = await startServer({ settings });
   t.after(() => server.stop());
   server.command('archive', 'init', '--to', `${dir}/archive`);

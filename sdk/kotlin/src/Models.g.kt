@@ -1361,7 +1361,7 @@ class Policies(json: Json) : Model(json) {
     val disappearingMessages: String get() = json.string("disappearing_messages")
     /** who may list a chat for chat.browse: "anyone" who owns it, or "backend" */
     val listChats: String get() = json.string("list_chats")
-    /** whether a block also holds in groups and channels: "on" or "off" */
+    /** whether a block also holds in groups and channels; only a server of 1.5.0 can send "off" */
     val blocksEverywhere: String get() = json.string("blocks_everywhere")
 }
 
@@ -5024,7 +5024,10 @@ class ChatCreateRequest(json: Json) : Request<Sent>("chat.create", json) {
     val channel: Boolean get() = json.bool("channel")
     /** The application's data for this chat. */
     val metadata: Json get() = json.child("metadata")
-    /** backend only: the actions that users may not perform in this chat */
+    /**
+     * Backend only: the actions that users may not perform in this chat. If the chat already exists without one
+     * of these locks, the request fails with `conflict`.
+     */
     val locks: ChatLocks? get() = json.childOrNull("locks")?.let { ChatLocks(it) }
     /**
      * Backend only: the ID to give the new group or channel. It must not start with `d:` or `g:`. If a chat with

@@ -12,7 +12,7 @@ from parley_server import Backend, ParleyError
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     """A server whose `key` is for the tenant `default`, and whose `family` key is for org-*."""
-    with Server(tmp_path_factory.mktemp("server"), CLUSTER_TENANTS="default org-*", CLUSTER_ACCOUNTS="on") as server:
+    with Server(tmp_path_factory.mktemp("server"), CLUSTER_TENANTS="default org-*", CLUSTER_ACCOUNTS="known") as server:
         server.family = server.command("key", "make", "family", "--rights", ALL_RIGHTS, "--tenant", "org-*")
         yield server
 

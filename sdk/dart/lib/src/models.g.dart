@@ -1017,7 +1017,7 @@ final class Policies extends Model {
   String get disappearingMessages => json['disappearing_messages'] as String? ?? '';
   /// who may list a chat for chat.browse: "anyone" who owns it, or "backend"
   String get listChats => json['list_chats'] as String? ?? '';
-  /// whether a block also holds in groups and channels: "on" or "off"
+  /// whether a block also holds in groups and channels; only a server of 1.5.0 can send "off"
   String get blocksEverywhere => json['blocks_everywhere'] as String? ?? '';
 }
 
@@ -3179,7 +3179,8 @@ final class ChatCreateRequest extends Request<Sent> {
   bool get channel => json['channel'] as bool? ?? false;
   /// The application's data for this chat.
   Json get metadata => json['metadata'] as Json? ?? const {};
-  /// backend only: the actions that users may not perform in this chat
+  /// Backend only: the actions that users may not perform in this chat. If the chat already exists without one of
+  /// these locks, the request fails with `conflict`.
   ChatLocks? get locks => readModel(json['locks'], ChatLocks.fromJson);
   /// Backend only: the ID to give the new group or channel. It must not start with `d:` or `g:`. If a chat with this
   /// ID already exists, the request succeeds and changes nothing.

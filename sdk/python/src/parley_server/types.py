@@ -18,11 +18,11 @@ class AboutArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class AboutServer(TypedDict, total=False):
@@ -48,11 +48,11 @@ class AccountCodeArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Account(TypedDict, total=False):
@@ -76,7 +76,7 @@ class AccountCreateArguments(TypedDict, total=False):
     name: str | None
     """Display name, at most 64 characters."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -84,7 +84,7 @@ class AccountCreateArguments(TypedDict, total=False):
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class AccountDeleteArguments(TypedDict, total=False):
@@ -96,11 +96,11 @@ class AccountDeleteArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Done(TypedDict, total=False):
@@ -111,6 +111,8 @@ class Done(TypedDict, total=False):
     """For report.resolve with `user`: the number of reports that this request has closed."""
     next: str
     """For report.resolve with `user`: reports may remain; repeat the request with this as `after`."""
+    token_unknown: bool
+    """For user.revoke with `device`: the device has no recorded login, so its token may still work under another device ID. Revoke that token's `jti`, or all of the user's tokens."""
 
 
 class AccountLoginArguments(TypedDict, total=False):
@@ -122,7 +124,7 @@ class AccountLoginArguments(TypedDict, total=False):
     device: str | None
     """Restricts the token to this device ID."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -130,7 +132,7 @@ class AccountLoginArguments(TypedDict, total=False):
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class AccountLogoutArguments(TypedDict, total=False):
@@ -144,11 +146,11 @@ class AccountLogoutArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class AccountPasswordArguments(TypedDict, total=False):
@@ -162,11 +164,11 @@ class AccountPasswordArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 _Shown = TypedDict("_Shown", {"except": list[str]}, total=False)
@@ -188,11 +190,11 @@ class AudienceArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class BlockArguments(TypedDict, total=False):
@@ -206,11 +208,11 @@ class BlockArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class BlocksArguments(TypedDict, total=False):
@@ -224,11 +226,11 @@ class BlocksArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class BlockList(TypedDict, total=False):
@@ -249,11 +251,11 @@ class CardArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class CardShown(TypedDict, total=False):
@@ -290,11 +292,11 @@ class CardSetArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class CardsArguments(TypedDict, total=False):
@@ -306,11 +308,11 @@ class CardsArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class CardList(TypedDict, total=False):
@@ -331,11 +333,11 @@ class ChatAddArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Sent(TypedDict, total=False):
@@ -371,11 +373,11 @@ class ChatAnswerArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatArchiveArguments(TypedDict, total=False):
@@ -389,11 +391,11 @@ class ChatArchiveArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatBanArguments(TypedDict, total=False):
@@ -417,11 +419,11 @@ class ChatBanArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatBansArguments(TypedDict, total=False):
@@ -437,11 +439,11 @@ class ChatBansArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Ban(TypedDict, total=False):
@@ -477,11 +479,11 @@ class ChatBrowseArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ListedChat(TypedDict, total=False):
@@ -525,11 +527,11 @@ class ChatClearArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatConvertArguments(TypedDict, total=False):
@@ -545,11 +547,11 @@ class ChatConvertArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatLocks(TypedDict, total=False):
@@ -585,7 +587,7 @@ class ChatCreateArguments(TypedDict, total=False):
     encrypted: bool | None
     """Creates an end-to-end encrypted chat, by default of at most 200 members. A group gets the history rule from_join. If the chat already exists without encryption, the request fails with `conflict`."""
     locks: ChatLocks | None
-    """Backend only: the actions that users may not perform in this chat."""
+    """Backend only: the actions that users may not perform in this chat. If the chat already exists without one of these locks, the request fails with `conflict`."""
     disappear_s: int | None
     """The timer of disappearing messages, from 5 to 2,419,200 seconds; 0 for none."""
     as_: UserId | None
@@ -593,11 +595,11 @@ class ChatCreateArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatDeleteArguments(TypedDict, total=False):
@@ -611,11 +613,11 @@ class ChatDeleteArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatEventArguments(TypedDict, total=False):
@@ -631,11 +633,11 @@ class ChatEventArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatGetArguments(TypedDict, total=False):
@@ -647,11 +649,11 @@ class ChatGetArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Attachment(TypedDict, total=False):
@@ -1037,11 +1039,11 @@ class ChatImportArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Imported(TypedDict, total=False):
@@ -1066,11 +1068,11 @@ class ChatInviteArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Invite(TypedDict, total=False):
@@ -1099,11 +1101,11 @@ class ChatInvitesArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class InviteList(TypedDict, total=False):
@@ -1126,11 +1128,11 @@ class ChatJoinArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatLeaveArguments(TypedDict, total=False):
@@ -1144,11 +1146,11 @@ class ChatLeaveArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatListArguments(TypedDict, total=False):
@@ -1164,11 +1166,11 @@ class ChatListArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatMuteArguments(TypedDict, total=False):
@@ -1182,11 +1184,11 @@ class ChatMuteArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatNotifyArguments(TypedDict, total=False):
@@ -1200,11 +1202,11 @@ class ChatNotifyArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatPeekArguments(TypedDict, total=False):
@@ -1218,11 +1220,11 @@ class ChatPeekArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatPinArguments(TypedDict, total=False):
@@ -1236,11 +1238,11 @@ class ChatPinArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatPreviewArguments(TypedDict, total=False):
@@ -1248,7 +1250,7 @@ class ChatPreviewArguments(TypedDict, total=False):
     invite: Required[str]
     """The secret of an invite link."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -1256,7 +1258,7 @@ class ChatPreviewArguments(TypedDict, total=False):
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatRemoveArguments(TypedDict, total=False):
@@ -1272,11 +1274,11 @@ class ChatRemoveArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatRoleArguments(TypedDict, total=False):
@@ -1294,11 +1296,11 @@ class ChatRoleArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatRulesArguments(TypedDict, total=False):
@@ -1348,11 +1350,11 @@ class ChatRulesArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatTagArguments(TypedDict, total=False):
@@ -1366,11 +1368,11 @@ class ChatTagArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatThreadsArguments(TypedDict, total=False):
@@ -1384,11 +1386,11 @@ class ChatThreadsArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ActiveThread(TypedDict, total=False):
@@ -1420,11 +1422,11 @@ class ChatUninviteArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatUnreadArguments(TypedDict, total=False):
@@ -1444,11 +1446,11 @@ class ChatUnreadArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatUpdateArguments(TypedDict, total=False):
@@ -1476,11 +1478,11 @@ class ChatUpdateArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatsArguments(TypedDict, total=False):
@@ -1510,11 +1512,11 @@ class ChatsArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatList(TypedDict, total=False):
@@ -1539,11 +1541,11 @@ class ConnectArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Edge(TypedDict, total=False):
@@ -1571,11 +1573,11 @@ class ContactAddArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ContactRemoveArguments(TypedDict, total=False):
@@ -1587,11 +1589,11 @@ class ContactRemoveArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ContactsArguments(TypedDict, total=False):
@@ -1605,11 +1607,11 @@ class ContactsArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Contact(TypedDict, total=False):
@@ -1644,11 +1646,11 @@ class DownloadArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Link(TypedDict, total=False):
@@ -1688,11 +1690,11 @@ class DraftArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class HeadsArguments(TypedDict, total=False):
@@ -1704,11 +1706,11 @@ class HeadsArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class HistoryArguments(TypedDict, total=False):
@@ -1742,11 +1744,11 @@ class HistoryArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Page(TypedDict, total=False):
@@ -1788,11 +1790,11 @@ class KeysBackupArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class DeviceAddress(TypedDict, total=False):
@@ -1814,11 +1816,11 @@ class KeysClaimArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ClaimedKey(TypedDict, total=False):
@@ -1860,11 +1862,11 @@ class KeysQueryArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class DeviceKeys(TypedDict, total=False):
@@ -1928,11 +1930,11 @@ class KeysRestoreArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class BackupEntry(TypedDict, total=False):
@@ -1988,11 +1990,11 @@ class KeysSendArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class KeysSent(TypedDict, total=False):
@@ -2040,11 +2042,11 @@ class KeysSetArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class KeysVersion(TypedDict, total=False):
@@ -2072,11 +2074,11 @@ class KeysSyncArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class MailboxMessage(TypedDict, total=False):
@@ -2116,11 +2118,11 @@ class MembersArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Member(TypedDict, total=False):
@@ -2174,11 +2176,11 @@ class MessageDeleteArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class MessageEditArguments(TypedDict, total=False):
@@ -2216,11 +2218,11 @@ class MessageEditArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class MessagePinArguments(TypedDict, total=False):
@@ -2244,11 +2246,11 @@ class MessagePinArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class MessageReactArguments(TypedDict, total=False):
@@ -2276,11 +2278,11 @@ class MessageReactArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class PingArguments(TypedDict, total=False):
@@ -2290,11 +2292,11 @@ class PingArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Pong(TypedDict, total=False):
@@ -2321,11 +2323,11 @@ class ProfileArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class PushRemoveArguments(TypedDict, total=False):
@@ -2337,7 +2339,7 @@ class PushRemoveArguments(TypedDict, total=False):
     secret: Required[str]
     """The `secret` of `device.push`, which no later registration can use."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -2345,7 +2347,7 @@ class PushRemoveArguments(TypedDict, total=False):
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class PushesArguments(TypedDict, total=False):
@@ -2359,11 +2361,11 @@ class PushesArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class RungDevice(TypedDict, total=False):
@@ -2431,11 +2433,11 @@ class ReadArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ReadAllArguments(TypedDict, total=False):
@@ -2445,11 +2447,11 @@ class ReadAllArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ReportArguments(TypedDict, total=False):
@@ -2471,11 +2473,11 @@ class ReportArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ReportResolveArguments(TypedDict, total=False):
@@ -2495,11 +2497,11 @@ class ReportResolveArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ReportsArguments(TypedDict, total=False):
@@ -2513,11 +2515,11 @@ class ReportsArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Reporter(TypedDict, total=False):
@@ -2581,11 +2583,11 @@ class SearchArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class SearchResults(TypedDict, total=False):
@@ -2656,11 +2658,11 @@ class SendArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 _QuietHours = TypedDict("_QuietHours", {"from": int}, total=False)
@@ -2698,11 +2700,11 @@ class SettingsArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class StatusArguments(TypedDict, total=False):
@@ -2718,11 +2720,11 @@ class StatusArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class StreamAppendArguments(TypedDict, total=False):
@@ -2744,11 +2746,11 @@ class StreamAppendArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class StreamStatus(TypedDict, total=False):
@@ -2778,11 +2780,11 @@ class StreamFinishArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class StreamStopArguments(TypedDict, total=False):
@@ -2800,11 +2802,11 @@ class StreamStopArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class TenantGetArguments(TypedDict, total=False):
@@ -2814,11 +2816,11 @@ class TenantGetArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class TenantState(TypedDict, total=False):
@@ -2842,11 +2844,11 @@ class TenantPlanArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class TenantSuspendArguments(TypedDict, total=False):
@@ -2860,11 +2862,11 @@ class TenantSuspendArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class TenantUsageArguments(TypedDict, total=False):
@@ -2876,11 +2878,11 @@ class TenantUsageArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class UsagePage(TypedDict, total=False):
@@ -2913,11 +2915,11 @@ class ThreadFollowArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ThreadReadArguments(TypedDict, total=False):
@@ -2937,11 +2939,11 @@ class ThreadReadArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ThreadsArguments(TypedDict, total=False):
@@ -2959,11 +2961,11 @@ class ThreadsArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ThreadList(TypedDict, total=False):
@@ -2987,11 +2989,11 @@ class TypingArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class UnreadArguments(TypedDict, total=False):
@@ -3001,11 +3003,11 @@ class UnreadArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class UnreadTotals(TypedDict, total=False):
@@ -3042,11 +3044,11 @@ class UploadArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class UserBanArguments(TypedDict, total=False):
@@ -3068,11 +3070,11 @@ class UserBanArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class UserBansArguments(TypedDict, total=False):
@@ -3086,11 +3088,11 @@ class UserBansArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class TenantBan(TypedDict, total=False):
@@ -3122,11 +3124,11 @@ class UserEraseArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Erased(TypedDict, total=False):
@@ -3152,11 +3154,11 @@ class UserErasedArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class UserExportArguments(TypedDict, total=False):
@@ -3170,11 +3172,11 @@ class UserExportArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class ChatState(TypedDict, total=False):
@@ -3310,11 +3312,11 @@ class UserListArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class UserPage(TypedDict, total=False):
@@ -3333,11 +3335,11 @@ class UserPresenceArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class PersonNow(TypedDict, total=False):
@@ -3367,7 +3369,7 @@ class UserRevokeArguments(TypedDict, total=False):
     user: Required[UserId]
     """ID of the user."""
     device: str | None
-    """Revokes only the tokens for this device ID."""
+    """Revokes only the tokens for this device ID, and the latest token that the device has used."""
     jti: str | None
     """Revokes only the token with this `jti` claim."""
     as_: UserId | None
@@ -3375,11 +3377,11 @@ class UserRevokeArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class UserSearchArguments(TypedDict, total=False):
@@ -3395,11 +3397,11 @@ class UserSearchArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class UserSetArguments(TypedDict, total=False):
@@ -3417,7 +3419,7 @@ class UserSetArguments(TypedDict, total=False):
     metadata: Mapping[str, Any] | None
     """Replaces the user's metadata; {} removes it."""
     guest: bool | None
-    """Marks the user as a guest until the next login; the mark grants and denies nothing."""
+    """Marks the user as a guest; password logins then give only a guest's rights."""
     no_guest: bool | None
     """Removes the mark; in JSON, `guest` set to false does the same."""
     as_: UserId | None
@@ -3425,11 +3427,11 @@ class UserSetArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class WhoArguments(TypedDict, total=False):
@@ -3449,11 +3451,11 @@ class WhoArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class WhoHas(TypedDict, total=False):
@@ -3518,11 +3520,11 @@ class StreamArguments(TypedDict, total=False):
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
-    """The tenant to act in, with the key of a tenant family or without a credential."""
+    """The tenant to act in. It must be one that the credential is for."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
-    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
 
 
 class Streamed(TypedDict, total=False):

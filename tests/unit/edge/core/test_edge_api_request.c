@@ -305,8 +305,10 @@ EDGE_TEST(identity_provider_token_cannot_claim_the_app_user)
     edge_core_set_api_keys(w->core, &apps);
     edge_jwt_keys *keys = edge_jwt_keys_of_text(world_key);
     assert_int_equal(edge_jwt_keys_add_secret(keys, "theirs", text(provider)), MESH_OK);
+    edge_jwt_keys_assign(keys, edge_jwt_keys_count(keys) - 1, (edge_jwt_keys_set){ .tenants = "default" });
     edge_core_set_keys(w->core, &keys);
-    edge_jwt_claims claims = { .user = "app", .tenant = "default", .exp_ms = w->now.wall + 3600000 };
+    w->core->token_rules.audience = "*"; /* edge_jwt_sign writes no audience */
+    edge_jwt_claims claims = { .user = "app", .tenant = "default", .exp_ms = w->now.wall + 3600000, .app = true };
     char *theirs = edge_jwt_sign(text(provider), &claims), *ours = edge_jwt_sign(world_key, &claims);
     call(w, 1, "ping", "", theirs);
     expect_reply(w, 1, 401, "reserved for the app");

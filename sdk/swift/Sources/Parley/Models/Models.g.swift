@@ -1341,7 +1341,7 @@ public struct Policies: ParleyModel {
   public var disappearingMessages: String { json.get("disappearing_messages", or: "") }
   /// who may list a chat for chat.browse: "anyone" who owns it, or "backend"
   public var listChats: String { json.get("list_chats", or: "") }
-  /// whether a block also holds in groups and channels: "on" or "off"
+  /// whether a block also holds in groups and channels; only a server of 1.5.0 can send "off"
   public var blocksEverywhere: String { json.get("blocks_everywhere", or: "") }
 }
 
@@ -4937,7 +4937,8 @@ public struct ChatCreateRequest: ParleyRequest {
   public var channel: Bool { json.get("channel", or: false) }
   /// The application's data for this chat.
   public var metadata: JSONObject { json.get("metadata", or: [:]) }
-  /// backend only: the actions that users may not perform in this chat
+  /// Backend only: the actions that users may not perform in this chat. If the chat already exists without one of
+  /// these locks, the request fails with `conflict`.
   public var locks: ChatLocks? { json.get("locks") }
   /// Backend only: the ID to give the new group or channel. It must not start with `d:` or `g:`. If a chat with this
   /// ID already exists, the request succeeds and changes nothing.
