@@ -259,12 +259,13 @@ test('the token of an earlier logout does not erase the data of a later login', 
   await call(old, 'account.logout', {});
   await device.writeOffline();
   await device.page.close();
-  device.isOffline = false;
   const ping = () => fetch(`${base}/v1/ping`, { method: 'POST', headers: { Authorization: `Bearer ${old}` } });
   await until('the edge no longer caches the token', async () => (await ping()).status === 401);
 
-  // A link with that token
+  // A link with that token, opened before the server can refuse it
   device.page = await device.newTab(`#token=${old}`);
+  device.isOffline = false;
+  await online(device.page);
   await openChat(device.page, 'Notes');
   await device.sees('secret unsent');
   assert.equal(await device.page.inputValue('#text'), LONG_DRAFT);
@@ -280,6 +281,6 @@ test('the token of an earlier logout does not erase the data of a later login', 
   await device.page.getByText('Log in with a token').click();
   await device.page.fill('#token', old);
   await device.page.press('#token', 'Enter');
-  await device.page.locator('#login-error', { hasText: /^Your login isn’t valid/ }).waitFor();
+  await device.page.locator('#login-error', { hasText: /login isn’t valid/ }).waitFor();
   assert.match(await stored(device.page), /^(?=.*secret unsent)(?=.*draft draft)/s);
 });

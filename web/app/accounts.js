@@ -4,10 +4,9 @@ import { t } from '../client/view/texts.js';
 
 const MAX_ATTEMPTS = 6; // maximum attempts at a request that is rate-limited or finds the server overloaded
 const RETRY_MS = 2000; // retry delay if the error has no after_ms
-const CHECK_MS = 3000; // how long isLoggedOut() waits for the server
 const RETRYABLE = new Set(['busy', 'rate_limited', 'unavailable']);
 
-/** @typedef {{name: string, message: string, after_ms?: number, logged_out?: boolean}} ApiError */
+/** @typedef {{name: string, message: string, after_ms?: number}} ApiError */
 /** @typedef {{user: string, token: string}} Account */
 /** @typedef {{chat: string, name?: string, channel?: boolean, member_count?: number}} ChatPreview */
 
@@ -49,21 +48,6 @@ export async function request(type, fields, { token, waits = () => {} } = {}) {
     }
   }
 }
-
-/**
- * Returns true if the server says that a logout has ended the token. A token from a link or the form must be checked
- * before it becomes the login, because its refusal would erase the data of a later login.
- * @param {string} token
- * @returns {Promise<boolean>}
- */
-export const isLoggedOut = (token) =>
-  new Promise((done) => {
-    setTimeout(done, CHECK_MS, false);
-    post('ping', {}, token).then(
-      () => done(false),
-      (/** @type {ApiError} */ error) => done(Boolean(error.logged_out)),
-    );
-  });
 
 /** Asks the server which ways to log in are enabled. `accounts` is undefined if it does not respond. */
 export const fetchLoginOptions = () =>

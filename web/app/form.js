@@ -1,6 +1,6 @@
 // The login and sign-up form. It accepts a token, and also a username and password if the server has accounts enabled.
 // With edge.login_url, it has a button for single sign-on.
-import { fetchLoginOptions, isLoggedOut, request } from './accounts.js';
+import { fetchLoginOptions, request } from './accounts.js';
 import { showBadge } from './alerts/badge.js';
 import { html, nothing, render } from './lit.js';
 import { url } from './login_storage.js';
@@ -92,9 +92,8 @@ async function submitToken(e) {
   isBusy = true;
   const refusal = await learnUser(url, token).then(() => t.notToken, errorMessage);
   const user = userOf(url, token);
-  if (!user) set({ isBusy: false, problem: refusal });
-  else if (await isLoggedOut(token)) set({ isBusy: false, problem: t.problems.unauthorized });
-  else start({ user, token });
+  if (user) start({ user, token });
+  else set({ isBusy: false, problem: refusal });
 }
 
 // ---- view ----

@@ -4,7 +4,7 @@ import { encryption } from '../client/encryption/index.js';
 import { newId } from '../client/id.js';
 import { Client } from '../client/browser.js';
 import { threads } from '../client/threads/index.js';
-import { isLoggedOut, request } from './accounts.js';
+import { request } from './accounts.js';
 import { Drafts } from './drafts.js';
 import { countFirstMessages, eraseFirstMessages } from './first_messages.js';
 import {
@@ -12,7 +12,6 @@ import {
   assignStorage,
   confirmStorage,
   eraseStorage,
-  hasStoredData,
   labelOf,
   ownerOf,
   storageOf,
@@ -23,7 +22,7 @@ import { countSends } from './media/files.js';
 import { model } from './model.js';
 import { OFFER_ANSWERED, unsubscribe } from './notify.js';
 import { allowRenewal, takeFragment, takeRenewal } from './sign_on.js';
-import { hasStorage, browserStorage, storage, tabStorage } from './storage.js';
+import { hasStorage, browserStorage, storage, tabStorage, tryToStore } from './storage.js';
 import { t } from '../client/view/texts.js';
 import { claimsOf } from './token.js';
 import { learnUser, userOf } from './token_user.js';
@@ -68,8 +67,9 @@ const loginOf = (account) =>
 function storeLogin(login) {
   write(tabStorage, login);
   const others = read(browserStorage);
-  // New tabs start with the login in localStorage. Do not overwrite the valid login of another account.
-  if (!others || isSameAccount(others, login) || isExpired(others)) write(browserStorage, login);
+  // New tabs start with the login in localStorage. Do not overwrite a later login, or that of another account.
+  if (!others || isExpired(others) || (isSameAccount(others, login) && recencyOf(others) <= recencyOf(login)))
+    write(browserStorage, login);
 }
 /**
  * Removes the account's stored login.
@@ -97,8 +97,8 @@ export function reloadAs(login) {
 
 const expiryOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? '').exp ?? 0;
 const isExpired = (/** @type {Login} */ login) => (expiryOf(login) || Infinity) * 1000 < Date.now();
-const recencyOf = (/** @type {Login | null} */ login) =>
-  login && !isExpired(login) ? (claimsOf(login.token).iat ?? 0) : -1;
+const issueTimeOf = (/** @type {string} */ token) => claimsOf(token).iat ?? claimsOf(token).exp ?? 0;
+const recencyOf = (/** @type {Login | null} */ login) => (login && !isExpired(login) ? issueTimeOf(login.token) : -1);
 
 // The token that this tab last passed to its Client. If the server rejects this token, a stored login is removed only
 // if it still has the same token, because another tab may have stored a newer one.
@@ -162,7 +162,7 @@ function eraseStored(owner) {
   eraseFirstMessages(owner);
   takeRenewal(owner);
   for (const key of Object.keys(storage ?? {})) if (key.startsWith(refusedPrefix(owner))) storage?.removeItem(key);
-  for (const kind of ['conversions', 'deleted groups', 'emoji', 'policies', 'recovery'])
+  for (const kind of ['conversions', 'deleted groups', 'emoji', 'issued', 'policies', 'recovery'])
     browserStorage.removeItem(`${kind} ${owner}`);
   if (browserStorage.getItem(OFFER_ANSWERED) === owner) browserStorage.removeItem(OFFER_ANSWERED);
 }
@@ -206,10 +206,8 @@ export async function findLogin() {
   if (token) cleanAddress();
   const problem = await learnUser(url, token).then(() => '', errorMessage);
   const user = userOf(url, token || code);
-  const isOutdated = Boolean(user && token) && hasStoredData(user) && (await isLoggedOut(token));
   const stored = read(tabStorage) ?? read(browserStorage);
   const known = stored && (loginOf(stored) ?? stored);
-  if (isOutdated) return { login: known, problem: t.problems.unauthorized };
   if (!user || !(await confirmSwitch({ user, token: token || code }))) {
     if (code) cleanAddress();
     return { login: known, problem: code && !user ? t.linkIncomplete : problem };
@@ -263,7 +261,11 @@ export function logIn(login, ended) {
   let unopenedLink = location.hash;
   client.on('connection', ({ state, error, server, erased }) => {
     if (erased) forgetAccount(); // in every tab, because each has its own login and drafts
+    // An old link or a restored tab can bring back a logged-out token. It must not erase the data of a later login.
+    const issuedKey = `issued ${ownerOf(login)}`;
+    const isLatest = issueTimeOf(used) >= Number(browserStorage.getItem(issuedKey));
     if (server && !isOver && !isLeaving) {
+      if (isLatest) tryToStore(issuedKey, issueTimeOf(used));
       confirmStorage(login, server.tenant);
       unopenedLink = '';
       if (!login.hasPassword && !isExpired(login)) allowRenewal(ownerOf(login));
@@ -274,7 +276,7 @@ export function logIn(login, ended) {
     if (error?.name === 'wrong_user' && yieldStorage(login, client)) return reloadAs(login);
     const link = needsToken ? unopenedLink : '';
     const problem = error ? t.sessionEnded(errorMessage(error)) : '';
-    if (error?.loggedOut) {
+    if (error?.loggedOut && isLatest) {
       const erasure = eraseLocalData().catch(errorMessage);
       return void erasure.then((warning) => endSession(warning || problem, link));
     }

@@ -15,9 +15,6 @@ export function storageOf({ user, token }) {
   return new TenantStorages(user).all.get(tenant) ?? `(${tenant})`;
 }
 
-/** Returns true if this browser has data of the user ID, in any tenant. @param {string} user */
-export const hasStoredData = (user) => new TenantStorages(user).all.size > 0;
-
 /** Equals `model.owner` while this login is in use. @param {Login} login */
 export const ownerOf = (login) => ownerIn(login.user, storageOf(login));
 
