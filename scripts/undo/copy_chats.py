@@ -6,6 +6,7 @@ repeated run skips what is done, and does not revert what the members have chang
 
 import hashlib
 import json
+import re
 import secrets
 import sys
 from collections import defaultdict
@@ -124,7 +125,7 @@ class Copy:
             history = "from_join" if self._hides_history else None
             fields |= {"chat": id, "name": summary.get("name"), "channel": summary.get("channel"), "history": history}
         try:
-            ack = self._live.call("chat.create", fields)
+            ack = self._write("chat.create", fields)
         except Rejected as error:
             if error.name == "conflict":
                 return False
@@ -139,7 +140,21 @@ class Copy:
 
     def _step(self, purpose: str, type: str, fields: Json) -> None:
         if (id := self._id_of(purpose)) not in self._stored:
-            self._live.call(type, {"chat": self.id, "client_msg_id": id, **fields})
+            self._write(type, {"chat": self.id, "client_msg_id": id, **fields})
+
+    def _write(self, type: str, fields: Json) -> Json:
+        """With `cluster.users = known`, a member or author whose account was deleted must be registered again."""
+        registered = set()
+        while True:
+            try:
+                return self._live.call(type, fields)
+            except Rejected as error:
+                named = re.search(r"User (\S+) does not exist", str(error))
+                if error.name != "no_such_user" or not named or named[1] in registered:
+                    raise
+                self._live.call("user.set", {"user": named[1]})
+                registered.add(named[1])
+                print(f"{self._source.id}: registered the user {named[1]}, who has no account", file=sys.stderr)
 
     def _actor(self, user: str) -> str | None:
         """In a direct chat, only the key itself can write as a third party."""
@@ -226,7 +241,7 @@ class Copy:
 
     def _flush(self) -> None:
         if self._batch:
-            acks = self._live.call("chat.import", {"chat": self.id, "messages": self._batch})["messages"]
+            acks = self._write("chat.import", {"chat": self.id, "messages": self._batch})["messages"]
             self._stored |= {fields["client_msg_id"]: acks[i]["seq"] for i, fields in enumerate(self._batch)}
         self._batch, self._batch_bytes = [], 0
 

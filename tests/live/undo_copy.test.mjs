@@ -322,3 +322,27 @@ print(json.dumps([{name: [*fields] for name, fields in f.FIELDS.items()}, f.loss
     assert.deepEqual(await view(live, 'interrupted'), await view(trial, 'interrupted'));
   });
 });
+
+test('a chat is copied although a member and author has deleted his account', async (t) => {
+  const dir = tempDir('undo');
+  const settings = { CLUSTER_ACCOUNTS: 'on' };
+  const server = await startServer({ settings });
+  t.after(() => server.stop());
+  const live = await operate(server, 'live');
+  for (const user of ['ann', 'bob']) await live.call('user.set', { user });
+  await live.call('account.password', { as: 'bob', new_password: 'correct horse' });
+  const { chat } = await live.call('chat.create', { as: 'ann', chat: 'team', name: 'Team', members: ['bob'] });
+  await live.call('send', { chat, as: 'bob', body: 'Goodbye' });
+  await live.call('account.delete', { as: 'bob' });
+  server.command('backup', '--to', `${dir}/backup`);
+  execFileSync(parley, ['restore', `${dir}/backup`, '--data', `${dir}/trial`, '--trial'], { stdio: 'pipe' });
+  await live.call('chat.delete', { chat });
+  const restored = await startServer({ data: `${dir}/trial`, settings });
+  t.after(() => restored.stop());
+
+  const { status, stderr } = await undo(['copy', chat], live, await operate(restored, 'trial'));
+  assert.equal(status, 0, stderr);
+  assert.match(stderr, /registered the user bob/);
+  const { messages } = await live.call('history', { chat, as: 'ann' });
+  assert.equal(messages.find(({ body }) => body === 'Goodbye').sender, 'bob');
+});
