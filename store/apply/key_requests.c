@@ -72,11 +72,12 @@ static bool is_logout(const call *c, const Mesh__KeysSet *set)
 }
 
 /* Replacing the dehydrated device does not count, because each login with a recovery key does that. */
-static bool removes_other_device(const call *c, const Mesh__KeysSet *set)
+static bool harms_other_device(const call *c, const Mesh__KeysSet *set)
 {
     for (size_t i = 0; i < set->n_put; i++) {
         const Store__KeyringDevice *old = store_keyring_device(&c->ring, set->put[i]->id);
-        if (old != NULL && !old->dehydrated && set->put[i]->dehydrated[0] != '\0') {
+        if (old != NULL && !old->dehydrated &&
+            (set->put[i]->dehydrated[0] != '\0' || strcmp(old->login, c->keys->login) != 0)) {
             return true;
         }
     }
@@ -93,7 +94,7 @@ static void change_directory(call *c, store_user *user, const Mesh__KeysSet *set
     }
     if (set->previous != row->version) {
         reject(c, FAULT_CONFLICT, FAULT_DETAIL_VERSION);
-    } else if (c->keys->read_only && removes_other_device(c, set)) {
+    } else if (c->keys->read_only && harms_other_device(c, set)) {
         reject(c, FAULT_DENIED, "");
     } else if (store_key_directory_loses_keys(&c->ring, set)) {
         reject(c, FAULT_CONFLICT, FAULT_DETAIL_DRAINED);

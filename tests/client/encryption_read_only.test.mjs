@@ -47,6 +47,7 @@ test("a read_only token destroys neither the user's history nor keys", async (t)
     ['keys.set', { previous, clearBackup: true }],
     ['keys.set', { previous, remove: [device] }],
     ['keys.set', { previous, remove: [dehydrated] }],
+    ['keys.set', { previous, put: [{ id: device, keys: 'other' }] }],
     ['keys.set', { previous, put: [{ id: device, keys: 'other', dehydrated: 'other' }] }],
     ['keys.sync', { device, counter: 1e6 }],
     ['keys.sync', { device: dehydrated, counter: 1e6 }],
