@@ -71,7 +71,6 @@ typedef struct edge_http_session {
     /* Long polling: the poll gets a response only when more bytes than this are queued. Set to the size of the queued
      * `welcome` event if the poll must wait for another event. */
     size_t deferred_bytes;
-    mesh_ms token_ends_ms;               /* single request: expiry of the token, wall time */
     struct edge_held_request *held;      /* request that waits for its token check: edge/api/revocation_check.h */
     struct edge_api_audit_record *audit; /* audit record of a request with an API key: edge/api/api_audit.h */
     struct edge_login_request *login;    /* state of an account request: edge/api/login.h */

@@ -349,7 +349,7 @@ void edge_session_logged_out(const mesh_turn *turn, edge_core *core, edge_sessio
     put_error(turn, core, s, id, error);
 }
 
-bool edge_session_is_from_code(const edge_session *s)
+static bool is_from_code(const edge_session *s)
 {
     return s->jti != NULL && strncmp(s->jti, EDGE_SESSION_CODE_JTI, strlen(EDGE_SESSION_CODE_JTI)) == 0;
 }
@@ -361,7 +361,9 @@ Mesh__Token edge_session_token(const edge_session *s)
     token.account = s->account;
     token.jti = s->jti != NULL ? s->jti : (char *)"";
     token.device = s->token_device != NULL ? s->token_device : (char *)"";
-    token.by_password = s->account != 0 && !edge_session_is_from_code(s);
+    token.by_password = s->account != 0 && !is_from_code(s);
+    /* Exchanging a one-time code again issues a token with the same jti and a later expiry. */
+    token.until_ms = is_from_code(s) ? 0 : (uint64_t)s->token_ends_ms;
     return token;
 }
 

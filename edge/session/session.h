@@ -158,7 +158,8 @@ struct edge_session {
     char *jti;          /* ID of the token, or NULL */
     char *token_device; /* device that the token is bound to; NULL: any */
     mesh_ms issued_ms;
-    uint64_t account; /* the account that the token is bound to; 0: any */
+    mesh_ms token_ends_ms; /* wall time from which the edges refuse the token */
+    uint64_t account;      /* the account that the token is bound to; 0: any */
     /* The requests that are held until the user's store accepts the token. NULL if no token check is pending. */
     edge_auth_gate *gate;
     uint64_t hello_id;
@@ -304,7 +305,6 @@ void edge_session_cold_unavailable(const mesh_turn *turn, edge_core *core, edge_
 void edge_session_logged_out(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
 /* The prefix of the jti of a token that was issued for a one-time code. */
 #define EDGE_SESSION_CODE_JTI "code-"
-bool edge_session_is_from_code(const edge_session *s);
 /* Describes the session's token for a store. The result borrows from s. */
 Mesh__Token edge_session_token(const edge_session *s);
 /* Sends an error that the user's mute or ban in a chat has caused. */

@@ -15,6 +15,7 @@ const mesh_level_rule mesh_level_table[] = {
     { &mesh__card__descriptor, "latest_chats", 0, "guest_cards", 0 },
     { &mesh__card_ask__descriptor, "latest_chats", 0, "guest_cards", 0 },
     { &mesh__card_ask__descriptor, "in_chats", 0, "guest_cards", 0 },
+    { &mesh__token__descriptor, "until_ms", 0, "device_logins", 0 },
     { &mesh__done__descriptor, "has_login", 0, "device_logins", 0 },
     { &mesh__revoke__descriptor, "logout", 0, "logged_out", 0 },
     { &mesh__keys__descriptor, "read_only", STORE_GROUP_LEVEL_V2, "read_only_keys", 0 },

@@ -58,6 +58,8 @@ for (const [name, mark] of Object.entries(MARKINGS)) {
       assert.equal((await createChat(token)).name, 'denied');
     }
     assert.equal(await isMarked(user), true);
+    await call(key, 'user.set', { user, guest: false });
+    assert.equal((await welcome(full)).name, 'unauthorized');
   });
 }
 

@@ -93,9 +93,11 @@ for (const [name, [expected, end]] of Object.entries(ENDINGS)) {
 }
 
 test('a later revocation keeps the flag of a logout, and does not extend it to newer tokens', async () => {
-  const old = await signUp('eve', { device: 'laptop' });
+  const old = await signUp('eve');
+  await visit(old, 'laptop');
   await call(key, 'account.logout', { as: 'eve', device: 'laptop' });
-  const { token } = await call(null, 'account.login', { user: 'eve', password, device: 'laptop' });
+  const { token } = await call(null, 'account.login', { user: 'eve', password });
+  await visit(token, 'laptop');
   await call(key, 'user.revoke', { user: 'eve', device: 'laptop' });
   await call(key, 'account.password', { as: 'eve', new_password: 'another horse' });
   await server.restart();

@@ -215,7 +215,8 @@ test('a revoked token is rejected within 5 s', async () => {
 
 test('revoking one device or one token leaves the others valid', async () => {
   const [one, two] = [await issued({ sub: 'cyd', jti: 'one' }), await issued({ sub: 'cyd', jti: 'two' })];
-  const sessions = [await connect(one, 'phone'), await connect(one, 'tab'), await connect(two, 'desk')];
+  const phone = await issued({ sub: 'cyd', jti: 'phone' });
+  const sessions = [await connect(phone, 'phone'), await connect(one, 'tab'), await connect(two, 'desk')];
   for (const session of sessions) assert.equal((await session.response(1)).type, 'welcome');
   revoke('--user', 'cyd', '--device', 'phone');
   await closed(sessions[0]);

@@ -48,8 +48,7 @@ bool store_revoked_tokens_logged_out(const store_user *user, const char *device,
     device = device != NULL ? device : token->device;
     for (size_t i = 0; i < user->n_revoked; i++) {
         const store_revoked *r = &user->revoked[i];
-        if ((names_token(r, token) && r->logged_out_ms > 0) ||
-            (names_device(r, device) && is_issued_by(token, r->logged_out_ms))) {
+        if ((names_token(r, token) || names_device(r, device)) && is_issued_by(token, r->logged_out_ms)) {
             return true;
         }
     }
@@ -114,7 +113,7 @@ static bool add_new(store_user *user, const Store__RevokedRow *row, uint64_t now
     size_t n = 0;
     for (size_t i = 0; i < user->n_revoked; i++) {
         store_revoked *r = &user->revoked[i];
-        if (r->until_ms > 0 && r->until_ms < now_ms) {
+        if (r->until_ms > 0 && r->until_ms < now_ms && r->device[0] == '\0') {
             free_row(r);
         } else {
             user->revoked[n++] = *r;
@@ -147,6 +146,24 @@ static void revoke_all(store_user *user, bool is_logout, uint64_t now_ms)
     }
 }
 
+/* Lets `row` take over from the device's earlier record, which then covers only its jti and can expire. Otherwise the
+ * repeated logouts of one device would fill the list. */
+static void supersede(store_user *user, Store__RevokedRow *row, uint64_t now_ms)
+{
+    for (size_t i = 0; i < user->n_revoked; i++) {
+        store_revoked *r = &user->revoked[i];
+        if (!names_device(r, row->device)) {
+            continue;
+        }
+        row->bare_before_ms = mesh_max(row->bare_before_ms, r->bare_before_ms);
+        row->logged_out_ms = mesh_max(row->logged_out_ms, r->logged_out_ms);
+        r->device[0] = '\0';
+        if (r->jti[0] == '\0') {
+            r->until_ms = now_ms - 1; /* nothing is left */
+        }
+    }
+}
+
 void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, const store_login *login, bool is_logout,
                               uint64_t now_ms)
 {
@@ -162,6 +179,7 @@ void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, cons
     row.logged_out_ms = is_logout ? now_ms : 0;
     if (login != NULL && login->unbound) {
         row.jti = login->jti;
+        row.until_ms = login->until_ms;
         row.bare_before_ms = login->jti[0] == '\0' ? login->issued_ms + 1 : 0;
     }
     for (size_t i = 0; i < user->n_revoked; i++) {
@@ -174,6 +192,7 @@ void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, cons
             return;
         }
     }
+    supersede(user, &row, now_ms);
     (void)add_new(user, &row, now_ms); /* cannot fail: add_new always makes room for a revocation */
 }
 

@@ -169,6 +169,7 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     user->assigned_requests = row->assigned_requests;
     user->name_version = row->name_version;
     user->guest_version = row->guest_version;
+    user->marked_ms = row->marked_ms;
     user->blocked_ever = row->blocked_ever;
     user->n_push_devices = row->n_push_devices;
     user->seen = row->seen;
@@ -289,6 +290,7 @@ static mesh_err load_device(store_users *users, store_user *user, mesh_slice id,
         device->login = login_new(row->login->jti, row->login->bound_jti);
         device->login->unbound = row->login->unbound;
         device->login->issued_ms = row->login->issued_ms;
+        device->login->until_ms = row->login->until_ms;
     }
     memcpy(device->id, id.data, id.size);
     return MESH_OK;
@@ -354,6 +356,7 @@ void store_user_save(store_user *user, store_rows *rows)
     row.assigned_requests = user->assigned_requests;
     row.name_version = user->name_version;
     row.guest_version = user->guest_version;
+    row.marked_ms = user->marked_ms;
     row.blocked_ever = user->blocked_ever;
     row.n_push_devices = user->n_push_devices;
     row.seen = user->seen;
@@ -411,6 +414,7 @@ void store_user_save_device(store_user *user, const store_device *device, store_
         login.unbound = device->login->unbound;
         login.jti = device->login->jti;
         login.issued_ms = device->login->issued_ms;
+        login.until_ms = device->login->until_ms;
         login.bound_jti = device->login->bound_jti;
         row.login = &login;
     }
@@ -447,10 +451,12 @@ void store_user_record_login(store_device *device, const Mesh__Token *token)
         device->login = login_new(old->jti, token->jti);
         device->login->unbound = old->unbound;
         device->login->issued_ms = old->issued_ms;
+        device->login->until_ms = old->until_ms;
     } else {
         device->login = login_new(token->jti, old->bound_jti);
         device->login->unbound = true;
         device->login->issued_ms = token->issued_ms;
+        device->login->until_ms = token->until_ms;
     }
     free(old);
 }

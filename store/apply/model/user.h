@@ -64,7 +64,7 @@ typedef struct store_push {
 /* The latest tokens with which a device has attached. The fields are those of LoginRow. */
 typedef struct store_login {
     bool unbound;
-    uint64_t issued_ms;
+    uint64_t issued_ms, until_ms;
     char *jti, *bound_jti;
 } store_login;
 
@@ -138,6 +138,7 @@ typedef struct store_user {
     bool name_from_token;   /* the name comes from a token */
     uint32_t name_version;  /* number of name changes */
     uint32_t guest_version; /* see store/apply/user/guest_mark.h */
+    uint64_t marked_ms;     /* likewise */
     uint32_t blocked_ever;  /* number of users ever blocked */
     uint32_t contacts;      /* current contacts */
     uint32_t contacts_ever; /* current plus removed contacts */

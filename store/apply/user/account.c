@@ -219,7 +219,7 @@ void store_account_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     account->password = row.password;
     account->name = mesh_arena_strdup(arena, user->name);
     account->guest = store_guest_mark_is_set(user->guest_version);
-    account->revoked_ms = store_revoked_tokens_until(user, ask->device);
+    account->revoked_ms = mesh_max(store_revoked_tokens_until(user, ask->device), user->marked_ms);
     answer->body_case = MESH__MSG__BODY_ACCOUNT;
     answer->account = account;
 }

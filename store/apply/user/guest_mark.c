@@ -28,6 +28,9 @@ void store_guest_mark_set(store_fsm *fsm, store_user *user, bool is_guest)
     }
     store_placeholder_user_wake(user, fsm->rows);
     user->guest_version++;
+    if (is_guest && fsm->level >= STORE_GROUP_LEVEL_V2) {
+        user->marked_ms = fsm->stamp;
+    }
     store_user_save(user, fsm->rows);
     if (user->chats > 0) {
         send_to_all_chats(fsm, user);

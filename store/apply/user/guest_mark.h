@@ -16,10 +16,12 @@ static inline bool store_guest_mark_is_set(uint32_t version)
     return version % 2 == 1;
 }
 
-/* Returns true if a password login issued the token with full rights, and the user is a guest now. */
+/* Returns true if a password login issued the token with full rights, and the user is a guest now, or has been one
+ * since. */
 static inline bool store_guest_mark_ends_token(const store_user *user, const Mesh__Token *token, bool is_guests_token)
 {
-    return token->by_password && !is_guests_token && store_guest_mark_is_set(user->guest_version);
+    const bool precedes_mark = user->marked_ms > 0 && token->issued_ms <= user->marked_ms;
+    return token->by_password && !is_guests_token && (precedes_mark || store_guest_mark_is_set(user->guest_version));
 }
 
 /* Sets or removes the mark, and sends a change to the user's chats. Does nothing below level 14. */

@@ -166,6 +166,31 @@ TEST(device_and_its_token_share_one_record)
     fixture_destroy(r);
 }
 
+TEST(repeated_logouts_of_one_device_do_not_fill_the_list)
+{
+    harness *r = fixture_ready();
+    char jti[16];
+    for (int i = 0; i < 2 * STORE_REVOKED_TOKENS_MAX; i++) {
+        (void)snprintf(jti, sizeof jti, "t-%d", i);
+        Mesh__Token token = MESH__TOKEN__INIT;
+        token.jti = i % 3 == 0 ? (char *)"" : jti;
+        token.issued_ms = r->core->fsm->stamp + 1;
+        token.until_ms = token.issued_ms + 5000;
+        Mesh__Attach attach = MESH__ATTACH__INIT;
+        attach.session = ++r->corr;
+        attach.fresh = true;
+        attach.token = &token;
+        ASSERT_KIND(fixture_attach(r, &attach, "bob", "phone"), ATTACHED);
+        fixture_sleep(r, 1000);
+        ASSERT_KIND(revoke(r, "phone", ""), DONE);
+    }
+    ASSERT_KIND(hello(r, "laptop", 1, "old"), ATTACHED);
+    ASSERT_FAULT(hello(r, "phone", 1, "old"), FAULT_UNAUTHORIZED);
+    ASSERT_FAULT(hello(r, "other", 1, ""), FAULT_UNAUTHORIZED);
+    ASSERT_FAULT(hello(r, "other", 1, "t-62"), FAULT_UNAUTHORIZED);
+    fixture_destroy(r);
+}
+
 /* The leader checks the token before it logs the attach, and does not see the mark that precedes it in the log. */
 TEST(password_login_that_races_with_the_guest_mark_is_refused)
 {
