@@ -424,7 +424,7 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
      * Tokens signed with such a key may thus come from the application, so their limits must apply too. */
     bool restricts = app_signed || (provider->secret && provider->set.local);
     char digits[DIGITS_SIZE];
-    const char *user = read_user(named_claim(claims, app_signed ? "sub" : rules->user_claim), digits);
+    const char *user = read_user(json_object_get(claims, app_signed ? "sub" : rules->user_claim), digits);
     const char *name = json_string_value(named_claim(claims, app_signed ? "name" : rules->name_claim));
     if (user == NULL || !mesh_id_user_valid(user)) {
         return EDGE_JWT_SUB;

@@ -48,7 +48,7 @@ typedef struct edge_jwt_rules { /* validation settings; all pointers are borrowe
     int64_t skew_s;       /* allowed clock skew for exp and nbf, in seconds */
     bool codes;           /* accept one-time login codes instead of tokens */
     /* The fields below apply only to tokens signed with a key from a JWK Set. The application's own tokens always use
-     * the claims sub, name and rights. A claim's name is tried literally, and then as a dotted path. */
+     * the claims sub, name and rights. The name and rights claims may be dotted paths. */
     const char *issuer;       /* accepted iss values, space separated; empty or "*" accepts any */
     const char *user_claim;   /* the claim with the user ID */
     const char *name_claim;   /* the claim with the display name */

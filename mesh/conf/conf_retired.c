@@ -30,7 +30,7 @@ const mesh_retired *mesh_conf_retired_find(const char *name)
 
 void mesh_conf_retired_note(mesh_conf *conf, const mesh_retired *retired, const char *where, const char *value)
 {
-    if (retired->safe_value == NULL || strcmp(value, retired->safe_value) == 0) {
+    if (strcmp(value, retired->safe_value) == 0) {
         return;
     }
     char text[512];

@@ -159,7 +159,7 @@ const mesh_setting mesh_conf_settings[] = {
           "disables "
           "the issuer check."),
     TEXT("edge.token_user_claim", EDGE, 0, "sub",
-         "Claim that holds the user ID in tokens that are signed with a JWK Set key. May be a dotted path."),
+         "Claim that holds the user ID in tokens that are signed with a JWK Set key."),
     TEXT("edge.token_name_claim", EDGE, 0, "name",
          "Claim that holds the user's display name in tokens that are signed with a JWK Set key. May be a dotted "
          "path."),

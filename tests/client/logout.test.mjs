@@ -20,6 +20,7 @@ const server = await startServer({ settings: { CLUSTER_ACCOUNTS: 'on' } });
 after(() => server.stop());
 const accounts = new Accounts(server.url);
 const password = 'correct horse';
+await accounts.signUp({ user: 'peer', password });
 
 const ENDINGS = {
   logout: [true, ({ token }) => accounts.logOut(token)],

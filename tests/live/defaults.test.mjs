@@ -1,5 +1,5 @@
 // Tests that each setting has one default however parley is installed, and that configs with retired settings work.
-// tests/helm/long/defaults.test.mjs covers the chart.
+// tests/helm/long/defaults.test.mjs covers the chart, and long/upgrade_config.test.mjs a rollback.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
@@ -8,9 +8,7 @@ import { test } from 'node:test';
 import { parley, signToken, tempDir } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { changedSettings } from '../lib/settings.mjs';
-import { version } from '../lib/versions.mjs';
 
-const { binary: previous, skip } = version('previous');
 const run = (...args) => execFileSync(parley, args, { encoding: 'utf8', stdio: 'pipe' });
 const confOf = (data) => join(data, 'cluster.conf');
 const check = ({ data, env }) => spawnSync(parley, ['config', 'check', confOf(data)], { env, encoding: 'utf8' });
@@ -44,24 +42,6 @@ test('the package and the image run the same commands, and change no security se
   const texts = ['Containerfile', 'compose.yaml'].map((name) => readFileSync(`packaging/${name}`, 'utf8'));
   const variables = [units, ...texts].join('\n').match(/PARLEY_(CLUSTER|EDGE|STORE|MEDIA)_\w+/g);
   assert.deepEqual(variables, ['PARLEY_EDGE_HOST', 'PARLEY_EDGE_PUBLIC_URL']);
-});
-
-test('a config of the previous version starts unchanged, and works after a rollback', { skip }, async (t) => {
-  const server = await start(t, { binary: previous });
-  const generated = readFileSync(confOf(server.data), 'utf8');
-  assert.deepEqual(changedSettings(confOf(server.data)), [], 'its values are the defaults');
-  const key = server.command('key', 'make', 'backend', '--rights', 'send');
-  for (const [index, binary] of [parley, previous].entries()) {
-    server.binary = binary;
-    await server.restart();
-    const { frame } = await server.call(key, 'send', { to: 'ann', body: 'hello', client_msg_id: `m${index}` });
-    assert.equal(frame.seq, index + 1);
-    assert.equal((await server.call(server.token('app'), 'chats', {})).status, 401);
-    assert.doesNotMatch(server.log, /retired|_unsafe|does not match any setting/);
-    assert.equal(readFileSync(confOf(server.data), 'utf8'), generated);
-  }
-  const { status, stderr } = check(server);
-  assert.deepEqual([status, stderr], [0, '']);
 });
 
 test('an unsafe value of a retired setting is logged and fails the check, but stops no start or restore', async (t) => {

@@ -115,11 +115,10 @@ test('a configured claim is a literal name, or else a dotted path', async (t) =>
   const server = await PolicyServer.create(t, {
     CLUSTER_TENANTS: 'default',
     EDGE_TOKEN_RIGHTS_CLAIM: 'resource_access.chat.example.roles',
-    EDGE_TOKEN_USER_CLAIM: 'person.id',
     EDGE_TOKEN_NAME_CLAIM: 'person.name',
     EDGE_TOKEN_AUDIENCE_CLAIMS: 'client.id',
   });
-  const token = (claims) => providerToken({ person: { id: 'kim', name: 'Kim' }, client: { id: 'parley' }, ...claims });
+  const token = (claims) => providerToken({ sub: 'kim', person: { name: 'Kim' }, client: { id: 'parley' }, ...claims });
   const nested = (roles) => ({ resource_access: { 'chat.example': { roles } } });
   assert.equal(await server.tryLogin(token()), 'accepted');
   assert.equal((await server.post('card', { user: 'kim' }, token())).name, 'Kim');
@@ -232,7 +231,10 @@ test('a provider with a list of tenants', async (t) => {
       assert.equal((await server.exchange(code, { device: 'laptop' })).status, 409);
     }
     const code = server.code({ sub: 'dan', device: 'phone' });
-    server.command('revoke', '--user', 'dan', '--device', 'phone');
+    assert.throws(
+      () => server.command('revoke', '--user', 'dan', '--device', 'phone'),
+      /revoked, but has no recorded login/,
+    );
     assert.match(await server.tryLogin((await server.exchange(code)).token), /revoked/);
   });
 
