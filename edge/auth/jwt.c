@@ -64,8 +64,7 @@ static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
 };
 
 static const char *const remedies[EDGE_JWT_REASONS] = {
-    [EDGE_JWT_TENANT_DENIED] = "list the provider's tenants in edge.token_jwks_file_tenants or "
-                               "edge.token_jwks_url_tenants",
+    [EDGE_JWT_TENANT_DENIED] = "list the tenant in edge.token_jwks_file_tenants or edge.token_jwks_url_tenants",
     [EDGE_JWT_NO_AUDIENCE] = "have the provider add an audience, and list it in edge.token_audience",
     [EDGE_JWT_AUDIENCE] = "if the token is meant for parley, add its audience or client ID to edge.token_audience",
     [EDGE_JWT_APP] = "if the token is your backend's own, add the claim app = true, as `parley token --app` does",

@@ -13,6 +13,7 @@ before(async () => {
   server = await startServer({ settings: { CLUSTER_TENANTS: 'default other', CLUSTER_ACCOUNTS: 'on' } });
   key = server.command('key', 'make', 'backend', '--rights', 'read,send,manage,import,as,users,export,erase,admin');
   await server.until('the key is loaded', async () => (await server.call(key, 'ping')).status === 200);
+  for (const user of ['ann', 'bob']) await call('user.set', { user });
 });
 after(() => server.stop());
 
