@@ -101,7 +101,9 @@ for (const [kind, fields] of Object.entries({
   'a group with a chosen ID': (/** @type {string} */ id) => ({ chat: id }),
 }))
   test(`chat.create fails if ${kind} exists without the locks, unless it is a retry`, async () => {
-    const [open, locked] = [fields(randomUUID()), fields(randomUUID())];
+    const users = [randomUUID(), randomUUID()];
+    for (const user of users) await call('user.set', { user });
+    const [open, locked] = users.map(fields);
     const locks = { editing: true, deleting: true };
     await call('chat.create', open);
     await rejects('conflict', /chat\.rules/, 'chat.create', { ...open, locks });
