@@ -105,7 +105,7 @@ const expensive = [
 ].map(([name, fields, error]) => ({ name, type: name.split(' ')[0], fields, error }));
 
 before(async () => {
-  await server.start({ CLUSTER_USERS: 'any', EDGE_NEW_CHATS: 0 });
+  await server.start({ CLUSTER_ACCOUNTS: 'known', CLUSTER_USERS: 'any', EDGE_NEW_CHATS: 0 });
   await server.createKeys(
     [
       { name: 'admin', permissions: [...PERMISSIONS, 'admin'] },
@@ -274,7 +274,7 @@ test('pipelined ordinary requests succeed in order with the default limits', asy
 });
 
 test('every request type causes a bounded amount of work per token', async () => {
-  await server.restart({ CLUSTER_USERS: 'known' });
+  await server.restart({ CLUSTER_ACCOUNTS: 'on', CLUSTER_USERS: 'known' });
   const failures = [];
   for (const row of [...expensive, ...rows]) {
     const session = row.via === 'session' && (await connect(f.user));
