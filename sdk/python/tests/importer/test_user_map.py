@@ -1,8 +1,10 @@
 import csv
+import re
 
 import pytest
 from importer.exports import workspace
 
+from parley_server.importer.model import Failure
 from parley_server.importer.user_map import read_mapping
 
 
@@ -19,6 +21,24 @@ from parley_server.importer.user_map import read_mapping
 def test_a_spreadsheet_can_have_further_columns(tmp_path, text):
     (path := tmp_path / "map.csv").write_bytes(text.encode())
     assert read_mapping(path) == {"UA": "ann", "UB": "bob"}
+
+
+@pytest.mark.parametrize(
+    "cell", ["#N/A", "#NV", "#DIV/0!", "#NAME?", "#####", "Err:502", "1.23457E+17", "1,2E+17", "1001.0", "1,001"]
+)
+@pytest.mark.parametrize("row", ["UB;{}", "{};bob"])
+def test_a_cell_that_a_spreadsheet_has_damaged_is_an_error(tmp_path, row, cell):
+    (path := tmp_path / "map.csv").write_text(f"UA;ann\n{row.format(cell)}\n")
+    with pytest.raises(Failure, match=f"line 2: {re.escape(cell)} is a .*spreadsheet"):
+        read_mapping(path)
+
+
+def test_ids_that_only_resemble_damaged_cells_are_kept(tmp_path):
+    ids = ["1001", "0012", "1234e17", "#1234", "nan", "1.5", "123457000000000000"]
+    (path := tmp_path / "map.csv").write_text("".join(f"U{i},{id}\n" for i, id in enumerate(ids)))
+    assert list(read_mapping(path).values()) == ids
+    path.write_text('{"UA": "1001.0"}')
+    assert read_mapping(path) == {"UA": "1001.0"}
 
 
 def test_missing_users_are_reported_and_the_template_completes_the_mapping(run, tmp_path):

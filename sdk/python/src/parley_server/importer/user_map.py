@@ -15,14 +15,17 @@ from .text import one_line
 from .users import USER_ID
 
 _SEPARATOR = re.compile(r'"?sep=(.)"?[,;\t]*\r?\n', re.IGNORECASE)  # Excel's first line
+_FORMULA_ERROR = re.compile(r"#[A-Z][A-Z/0_]*[!?]?|#{3,}|Err:\d{3}|NaN|<NA>")  # such as #N/A, in any language
+_FORMATTED_NUMBER = re.compile(r"\d([.,]\d+)?[Ee]\+\d+|\d+[.,]0+|\d{1,3}([.,]\d{3})+")  # 1.2E+17, 1001.0 or 1,001
 
 
 def read_mapping(path: Path) -> dict[str, str]:
     """Reads a JSON object, or the first two columns of CSV. A header row is harmless, because it matches no user."""
     data = path.read_bytes()
     text = data.decode(encoding_of(data), "replace")
+    is_json = text.lstrip().startswith(("{", "["))
     try:
-        if text.lstrip().startswith(("{", "[")):
+        if is_json:
             pairs = dict(json.loads(text)).items()
             rows = [(f"key {old}", [old, str(new) if type(new) in (str, int) else " "]) for old, new in pairs]
         else:
@@ -36,6 +39,12 @@ def read_mapping(path: Path) -> dict[str, str]:
         if len(row) < 2 or not USER_ID.fullmatch(row[1]):
             rule = "1 to 255 printable ASCII characters without spaces"
             raise Failure(f"{path}, {where}: expected an old ID and a new ID of {rule}, found {row[:2]}")
+        for cell in row[:2]:
+            if _FORMULA_ERROR.fullmatch(cell):
+                raise Failure(f"{path}, {where}: {cell} is a spreadsheet's error, not an ID; correct or empty the cell")
+            if _FORMATTED_NUMBER.fullmatch(cell) and not is_json:
+                remedy = "format the column as text and enter the IDs again, or use a JSON file if this is the ID"
+                raise Failure(f"{path}, {where}: {cell} is a number that a spreadsheet has formatted; {remedy}")
         if mapping.setdefault(row[0], row[1]) != row[1]:
             raise Failure(f"{path}, {where}: {row[0]} is already mapped to {mapping[row[0]]}")
     return mapping
