@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Drafts } from '../../web/client/react/drafts.js';
 import { until } from '../lib/cluster.mjs';
+import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
 import { Site } from './lib/encryption/site.mjs';
 
-const PROTECTED = { plaintextFallback: false };
 const FAILED = { name: 'encryption_required' };
+const OLD = RELEASES['1.5.0']; // the last release that sends plaintext after a failed conversion
 const FILE = Buffer.from('secret');
 
 async function start(t, policy, options) {
@@ -34,39 +35,37 @@ test('an upload is encrypted unless its transfer began before the conversion', a
   const earlier = ann.upload({ chat }, FILE);
   await until('the first upload has asked for a link', () => sent('upload').length > 0);
   const converting = ann.encryptChat(chat);
-  const later = [ann.upload({ chat }, FILE), ann.upload({ to: 'bob' }, FILE, PROTECTED)];
+  const later = [ann.upload({ chat }, FILE), ann.upload({ to: 'bob' }, FILE)];
   await converting;
   release();
   for (const { key } of await Promise.all([earlier, ...later])) assert.ok(key);
 });
 
-test('behind a rejected conversion, an upload falls back to plaintext unless it is protected', async (t) => {
+test('behind a rejected conversion, an upload fails', async (t) => {
   const { site, ann, chat, sent } = await start(t, 'backend');
   const release = hold(ann, 'chat.rules');
   ann.encryptChat(chat);
-  const plain = ann.upload({ chat }, FILE);
-  const failing = assert.rejects(ann.upload({ to: 'bob' }, FILE, PROTECTED), FAILED);
+  const failing = [{ chat }, { to: 'bob' }].map((where) => assert.rejects(ann.upload(where, FILE), FAILED));
   const controller = new AbortController();
   const aborted = ann.upload({ chat }, FILE, { signal: controller.signal });
-  await ann.upload({ to: 'cat' }, FILE, PROTECTED);
+  await ann.upload({ to: 'cat' }, FILE);
   controller.abort();
   await assert.rejects(aborted, { name: 'AbortError' });
   assert.equal(sent('upload').length, 1);
   release();
-  await failing;
-  assert.equal((await plain).key, undefined);
+  await Promise.all(failing);
 
-  ann.encryptChat(chat, PROTECTED);
+  ann.encryptChat(chat);
   await assert.rejects(ann.upload({ chat }, FILE), FAILED);
-  assert.equal(sent('upload').length, 2);
+  assert.equal(sent('upload').length, 1);
   assert.doesNotMatch(JSON.stringify(site.requests), /fallback/i);
 });
 
-test('the row of a protected message looks rejected to release 1.3.0', async (t) => {
+test('the row of a held message looks rejected to release 1.3.0', async (t) => {
   const { ann, chat } = await start(t, 'backend');
   const release = hold(ann, 'chat.rules');
   ann.encryptChat(chat);
-  const sending = ann.send({ chat, body: 'secret', ...PROTECTED });
+  const sending = ann.send({ chat, body: 'secret' });
   await until('both are stored', () => ann.pending.length === 2);
   const [, { error, fields }] = await ann.rows.range('o/', 'o0');
   assert.deepEqual([error.name, fields, ann.pending[1].error], [FAILED.name, { chat, body: 'secret' }, undefined]);
@@ -74,9 +73,9 @@ test('the row of a protected message looks rejected to release 1.3.0', async (t)
   await assert.rejects(sending, FAILED);
 });
 
-test('a protected draft keeps later drafts on the device until one is empty, also after a restart', async (t) => {
+test('a local draft keeps later drafts on the device until one is empty, also after a restart', async (t) => {
   const { site, ann, chat, sent } = await start(t, 'backend');
-  await Promise.allSettled([ann.encryptChat(chat), ann.saveDraft(chat, 'secret', 0, PROTECTED)]);
+  await Promise.allSettled([ann.encryptChat(chat), ann.saveDraft(chat, 'secret', 0)]);
   await ann.close();
   await ann.connect();
   await ann.saveDraft(chat, 'secret too');
@@ -102,7 +101,7 @@ test('useDraft() does not save the text typed behind a conversion that has faile
     const release = hold(ann, type);
     const converting = convert();
     await until('the conversion is pending', () => sent(type).length > 0);
-    drafts.write(place, { text: 'secret', ...PROTECTED });
+    drafts.write(place, { text: 'secret' });
     release();
     await assert.rejects(converting);
     const { chat: id } = await ann.send({ ...place, body: 'public' });
@@ -112,33 +111,30 @@ test('useDraft() does not save the text typed behind a conversion that has faile
   }
 });
 
-test('without the option `encryption`, a running stream and a raw request wait for a conversion', async (t) => {
+test('without the option `encryption`, a running stream and a raw request fail with a conversion', async (t) => {
   const { ann, chat, sent } = await start(t, 'backend', { isPlain: true });
-  const stream = (text, options) => {
+  const stream = (text) => {
     async function* pieces() {
       const release = hold(ann, 'chat.rules');
       ann.encryptChat(chat);
       setTimeout(release, 200);
       yield text;
     }
-    return ann.stream({ chat, ...options }, pieces());
+    return ann.stream({ chat }, pieces());
   };
-  assert.equal((await stream('public')).state, 'finished');
-  await assert.rejects(stream('secret', PROTECTED), FAILED);
+  await assert.rejects(stream('secret'), FAILED);
   assert.doesNotMatch(JSON.stringify(sent('stream.append')), /secret/);
   ann.encryptChat(chat);
-  await ann.request('send', { chat, body: 'public', clientMsgId: 'one' });
-  ann.encryptChat(chat, PROTECTED);
   await assert.rejects(ann.request('send', { chat, body: 'secret', clientMsgId: 'two' }), FAILED);
 });
 
-test('a protected stream ends if a conversion has failed between two pieces', async (t) => {
+test('a stream ends if a conversion has failed between two pieces', async (t) => {
   const { ann, chat, sent } = await start(t, 'backend');
   async function* pieces() {
     await assert.rejects(ann.encryptChat(chat));
     yield 'secret';
   }
-  await assert.rejects(ann.stream({ chat, ...PROTECTED }, pieces()), FAILED);
+  await assert.rejects(ann.stream({ chat }, pieces()), FAILED);
   assert.doesNotMatch(JSON.stringify(sent('stream.append')), /secret/);
 });
 
@@ -147,7 +143,7 @@ test('the row of a draft behind a conversion looks rejected to release 1.3.0', a
   await site.server.kill('SIGTERM');
   await until('the client is offline', () => ann.connection.state !== 'online');
   ann.encryptChat(chat);
-  ann.saveDraft(chat, 'secret', 0, PROTECTED);
+  ann.saveDraft(chat, 'secret', 0);
   await until('both are stored', () => ann.pending.length === 2);
   assert.equal((await ann.rows.range('o/', 'o0'))[1].error?.name, FAILED.name);
   await ann.close();
@@ -163,7 +159,7 @@ test('useDraft() does not give a client of release 1.3.0 the text typed behind a
     saveDraft: async (_, text) => void saved.push(text),
   });
   drafts.write(place, { text: 'before the pause' });
-  drafts.write(place, { text: 'secret', ...PROTECTED });
+  drafts.write(place, { text: 'secret' });
   drafts.flush(place);
   assert.deepEqual([saved, drafts.get(place).text], [[], 'secret']);
 });
@@ -173,4 +169,85 @@ test('a method that had no options in release 1.3.0 still works as a callback', 
   await Promise.all([chat].map(ann.encryptChat, ann));
   await ann.saveDraft.bind(ann, chat, '', 0)(new Event('click'));
   await assert.rejects(ann.encryptChat(chat, { plainTextFallback: false }), { name: 'invalid' });
+});
+
+test('a message and an edit fail with their conversion', async (t) => {
+  const { site, ann, chat } = await start(t, 'backend');
+  ann.encryptChat(chat);
+  const results = [ann.send({ chat, body: 'secret' }), ann.edit(chat, ann.chat(chat).last.seq, 'secret')];
+  await Promise.all(results.map((result) => assert.rejects(result, FAILED)));
+  assert.doesNotMatch(JSON.stringify(site.requests), /secret/);
+});
+
+test('plaintextFallback may be false, which has no effect, but not true', async (t) => {
+  const { site, ann, chat } = await start(t, 'anyone');
+  const { seq } = ann.chat(chat).last;
+  const calls = [
+    (options) => ann.send({ chat, body: 'text', ...options }),
+    (options) => ann.edit(chat, seq, 'text', options),
+    (options) => ann.editMetadata(chat, seq, { a: 1 }, options),
+    (options) => ann.saveDraft(chat, 'text', 0, options),
+    (options) => ann.upload({ chat }, FILE, options),
+    (options) => ann.stream({ chat, ...options }, ['text']),
+    (options) => ann.createDirect('cat', options),
+    (options) => ann.encryptChat(chat, options),
+  ];
+  for (const call of calls) {
+    await assert.rejects(call({ plaintextFallback: true }), { name: 'invalid', message: /Fallback must be false/ });
+    await call({ plaintextFallback: false });
+  }
+  assert.doesNotMatch(JSON.stringify(site.requests), /plaintext_?fallback/i);
+});
+
+async function importOld() {
+  const folder = oldClient(OLD);
+  return { ...(await import(`${folder}/client.js`)), ...(await import(`${folder}/engine.js`)) };
+}
+
+// Leaves a conversion, a message and a draft in the storage.
+async function queueBehindConversion(client, chat) {
+  hold(client, 'chat.rules');
+  client.encryptChat(chat);
+  client.send({ chat, body: 'secret' });
+  client.saveDraft(chat, 'secret');
+  await until('they are stored', async () => (await client.rows.range('o/', 'o0')).length >= 2);
+  await until('the draft is stored', () => client.chat(chat).draft === 'secret');
+}
+
+for (const [writer, reader] of [
+  ['1.5.0', 'this release'],
+  ['this release', '1.5.0'],
+])
+  test(`content that ${writer} has queued fails with its conversion in ${reader}`, needs(OLD), async (t) => {
+    const classes = { '1.5.0': (await importOld()).BaseClient };
+    const { site, ann, chat } = await start(t, 'backend', { isPlain: true, Client: classes[writer] });
+    await queueBehindConversion(ann, chat);
+    await site.server.kill('SIGTERM');
+    await until('the client is offline', () => ann.connection.state !== 'online');
+    await ann.close();
+    const next = site.client('ann', { isPlain: true, rows: ann.rows, Client: classes[reader] });
+    await next.connect();
+    const later = assert.rejects(next.send({ chat, body: 'secret too' }), FAILED);
+    await site.server.start();
+    await later;
+    await next.saveDraft(chat, 'secret too');
+    assert.deepEqual(
+      next.pending.map(({ error }) => error?.name),
+      [FAILED.name, FAILED.name],
+    );
+    assert.doesNotMatch(JSON.stringify(site.requests), /secret/);
+  });
+
+test('an engine of 1.5.0, as in a leader tab, withholds the content of this release', needs(OLD), async (t) => {
+  const { Engine } = await importOld();
+  const createEngine = (options) => new Engine(options);
+  const { site, ann, chat } = await start(t, 'backend', { isPlain: true, createEngine });
+  ann.encryptChat(chat);
+  const results = [
+    ann.send({ chat, body: 'secret' }),
+    ann.upload({ chat }, FILE),
+    ann.request('send', { chat, body: 'secret', clientMsgId: 'one' }),
+  ];
+  await Promise.all(results.map((result) => assert.rejects(result, FAILED)));
+  assert.doesNotMatch(JSON.stringify(site.requests), /secret|"upload"/);
 });

@@ -262,6 +262,16 @@ test('the rows of a chat list do not displace the open chat, in this tab or anot
   }
 });
 
+/** Returns the exports of a module that imports React. */
+async function load(contents) {
+  const resolveDir = fileURLToPath(new URL('.', import.meta.url));
+  const options = { bundle: true, write: false, platform: 'node', nodePaths: [`${resolveDir}node_modules`] };
+  const { outputFiles } = await build({ ...options, stdin: { contents, resolveDir } });
+  const module = {};
+  new Function('module', 'require', outputFiles[0].text)(module, createRequire(import.meta.url));
+  return module.exports;
+}
+
 test('the values for hydration do not depend on what the client has received', async () => {
   const contents = `
     import { createElement as h } from 'react';
@@ -272,11 +282,7 @@ test('the values for hydration do not depend on what the client has received', a
       parley.useMessages('c'), parley.useTyping('c'), parley.useDraft('c'), parley.useReadCount('c', 1),
       parley.useFile({ id: 'f' }), [...parley.usePresence(['bob'])]]);
     export const render = (client) => renderToString(h(parley.ParleyProvider, { client }, h(All)));`;
-  const resolveDir = fileURLToPath(new URL('.', import.meta.url));
-  const options = { bundle: true, write: false, platform: 'node', nodePaths: [`${resolveDir}node_modules`] };
-  const { outputFiles } = await build({ ...options, stdin: { contents, resolveDir } });
-  const module = {};
-  new Function('module', 'require', outputFiles[0].text)(module, createRequire(import.meta.url));
+  const { render } = await load(contents);
   const chat = { id: 'c', unread: 2, mentions: 1, draft: 'text' };
   const connected = {
     connection: { state: 'online', live: true },
@@ -287,7 +293,19 @@ test('the values for hydration do not depend on what the client has received', a
     me: { contacts: { bob: 'Bobby' } },
   };
   const fresh = new Client({ url: 'http://127.0.0.1', user: 'ann', token: () => '' });
-  assert.equal(module.exports.render(connected), module.exports.render(fresh));
+  assert.equal(render(connected), render(fresh));
+});
+
+test('useDraft() accepts plaintextFallback only if it is false', async () => {
+  const { render } = await load(`
+    import { createElement as h } from 'react';
+    import { renderToString } from 'react-dom/server';
+    import { ParleyProvider, useDraft } from '../../web/client/react/index.js';
+    const Draft = (options) => useDraft('c', options).text;
+    export const render = (client, options) => renderToString(h(ParleyProvider, { client }, h(Draft, options)));`);
+  const client = new Client({ url: 'http://127.0.0.1', user: 'ann', token: () => '' });
+  assert.equal(render(client, { plaintextFallback: false }), '');
+  assert.throws(() => render(client, { plaintextFallback: true }), /plaintextFallback must be false/);
 });
 
 test('a deleted channel is cleared, also if the client is from another copy of the package', async () => {
@@ -303,7 +321,7 @@ test('a deleted channel is cleared, also if the client is from another copy of t
 // ---- drafts ----
 
 /** Mounts the drafts of a client with the direct chat `d`. Its saves wait in `saves`. */
-function mountDrafts() {
+function mountDrafts(restored = []) {
   const listeners = new Listeners(true);
   const saves = [];
   const stored = new Map();
@@ -314,7 +332,7 @@ function mountDrafts() {
     chat: (id) => client.chats.find((chat) => chat.id === id),
     directWith: (user) => client.chats.find(({ peer }) => peer === user),
     on: (event, listener) => listeners.add(event, listener),
-    localDrafts: { load: async () => [], save: (_, draft) => stored.set('text', draft?.text) },
+    localDrafts: { load: async () => restored, save: (_, draft) => stored.set('text', draft?.text) },
     saveDraft: (chat, body) => new Promise((done, fail) => saves.push({ chat, body, done, fail })),
   };
   const drafts = new Drafts(client);
@@ -326,6 +344,16 @@ function mountDrafts() {
   }
   return { drafts, saves, stored, emit };
 }
+
+test('a stored draft to a user stays on the device if its encrypted chat was pending at the start', async () => {
+  const place = { to: 'cat' };
+  const { drafts, saves, emit } = mountDrafts([{ place, text: 'secret', replyTo: 0 }]);
+  await emit('pending', [{ type: 'chat.create', fields: { kind: 'direct', members: ['cat'], encrypted: true } }]);
+  await emit('pending', []);
+  await emit('chats', [{ id: 'e', peer: 'cat', draft: '' }]);
+  drafts.flush(place);
+  assert.deepEqual([saves, drafts.get(place).text], [[], 'secret']);
+});
 
 test('a draft in the outbox is stored again only if the server rejects its text', async () => {
   for (const [text, name, kept] of [

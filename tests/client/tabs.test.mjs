@@ -187,7 +187,7 @@ tabTest('the option tenant refuses the custom storage of another tenant', async 
   assert.equal(await logIn(page, real.token(ann)), undefined);
 });
 
-both('a tab with a conversion takes over from a leader that ignores plaintextFallback', async ({ bob, openTab }) => {
+both('a tab with a conversion takes over from a leader of release 1.3.0', async ({ bob, openTab }) => {
   const old = await openTab();
   await old.evaluate(async () => {
     const { prototype } = (await import('/client/engine.js')).Engine;
@@ -201,7 +201,7 @@ both('a tab with a conversion takes over from a leader that ignores plaintextFal
   const { chat } = await bob.createGroup('Team', [await page.evaluate(() => client.user)]); // only bob may convert it
   const error = await page.evaluate((chat) => {
     client.encryptChat(chat);
-    return client.send({ chat, body: 'secret', plaintextFallback: false }).catch(({ name }) => name);
+    return client.send({ chat, body: 'secret' }).catch(({ name }) => name);
   }, chat);
   assert.equal(error, 'encryption_required');
   await old.evaluate((chat) => client.send({ chat, body: 'public' }), chat);

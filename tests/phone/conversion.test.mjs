@@ -23,7 +23,7 @@ async function assertWithheld(phone, text) {
   assert.ok(!serverHas(text));
 }
 
-/** The app's own code starts the conversion during an outage, without the option `plaintextFallback`. */
+/** The app's own code starts the conversion during an outage. */
 async function startConverting(t, user, screen = 'Chat', services = undefined) {
   const { chat, seq } = await (await enter(user)).send({ to: 'bob', body: 'Hello' });
   const params = screen === 'Thread' ? { chat, thread: seq } : { chat };

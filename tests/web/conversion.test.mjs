@@ -130,7 +130,7 @@ for (const [user, isOlder] of Object.entries({ dan: false, eve: true }))
       async ({ user, jwt, isOlder }) => {
         const { Client } = await import('/ui/index.js');
         window.client = new Client({ url: location.origin, user, token: () => jwt, file: null });
-        if (isOlder) delete client.holdsForConversion;
+        if (isOlder) delete client.failsWithConversion;
         document.body.replaceChildren(Object.assign(document.createElement('parley-chat'), { client, peer: 'bob' }));
       },
       { user, jwt: token(user), isOlder },

@@ -60,7 +60,7 @@ function save(model, chat) {
     model.drafts.saved(chat, isTaken);
     model.changed();
   };
-  model.client.saveDraft(chat, draft.text, draft.replyTo || undefined, model.conversions.options).then(
+  model.client.saveDraft(chat, draft.text, draft.replyTo || undefined).then(
     () => end(!(model.client.connection.storageError && model.client.chat(chat)?.encrypted)), // it may be only in memory
     () => end(false),
   );
@@ -229,7 +229,7 @@ export function saveEdit(model, chat, editing, key = chat.id) {
     const fields = { chat: chat.id, seq, body: text, ...options };
     return void model.unsent.submit({ id: model.newMessageId(), type: 'message.edit', fields, atMs: Date.now() });
   }
-  model.client.edit(chat.id, seq, text, { ...options, ...model.conversions.options }).catch((error) => {
+  model.client.edit(chat.id, seq, text, options).catch((error) => {
     showError(model, error);
     if (!model.edits.has(key)) model.edits.set(key, { ...editing, isChanged: true }); // keep the user's text
     model.changed();

@@ -143,9 +143,9 @@ export class Unsent {
       await conversions.untilSafe(fields, type === 'send');
     }
     const message = /** @type {import('../client/index.js').NewMessage} */ (fields);
-    if (type === 'send') return client.send({ ...message, ...conversions.options, clientMsgId: id });
+    if (type === 'send') return client.send({ ...message, clientMsgId: id });
     const { chat, seq, body, ...options } = fields;
-    return client.edit(chat, seq, body, { ...options, ...conversions.options });
+    return client.edit(chat, seq, body, options);
   }
   /**
    * Discards a rejected message.

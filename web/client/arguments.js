@@ -94,7 +94,12 @@ export const object =
 export const options = (fields, rules) => optional(object(fields, rules));
 
 const CHAT_OR_USER = { some: ['chat', 'to'], exclusive: ['chat', 'to'] };
-export const FALLBACK = { plaintextFallback: flag };
+const noFallback = is(
+  'false, because content behind a failed conversion is never sent',
+  (value) => value === false || value === 0,
+);
+/** @type {Record<string, Check>} Programs for release 1.5.0 pass this option. The methods do not get its value. */
+export const FALLBACK = { plaintextFallback: (value, name) => void noFallback(value, name) };
 /** Release 1.3.0 ignored this argument, so a callback may get an index or an event in it. @type {Check} */
 export const fallback = (value, name) =>
   value?.constructor === Object || value?.plaintextFallback !== undefined ? object(FALLBACK)(value, name) : undefined;

@@ -79,10 +79,10 @@ export class ChatCache {
   /** @type {string[]} The part of #encrypted that is not persisted yet. */
   #newlyEncrypted = [];
   /**
-   * @type {Map<string, boolean>} The chats whose draft was written behind a conversion, and so exists only on this
-   * device -> whether the draft is protected. conversions.js maintains it.
+   * @type {Set<string>} The chats whose draft was written behind a conversion, and so exists only on this device.
+   * conversions.js maintains it.
    */
-  localDrafts = new Map();
+  localDrafts = new Set();
   onEncrypted = () => {};
   /** @type {(id: string) => void} Called if a summary lacks the encryption that this device remembers. */
   onUnencrypted = () => {};

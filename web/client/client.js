@@ -5,7 +5,7 @@ import { activeItem } from './active_threads.js';
 import { addressOf } from './address.js';
 import { ASYNCHRONOUS, checkArguments, checkOptions, invalid, SYNCHRONOUS } from './arguments.js';
 import { ChatFiles } from './chat_files.js';
-import { isConversion } from './conversions.js';
+import { guardOf, isConversion } from './conversions.js';
 import { EncryptionMethods } from './encrypted.js';
 import { Engine } from './engine.js';
 import { ParleyError, withStackOf } from './errors.js';
@@ -73,7 +73,7 @@ export class BaseClient extends RequestMethods {
   /** @type {import('./index.js').Thread[]} */
   threads = [];
   threadsAvailable = false;
-  holdsForConversion = true; // it has the option `plaintextFallback`; not public, but the elements and screens read it
+  failsWithConversion = true; // content behind a failed conversion is never sent; not public, but the elements read it
   /** @type {string | undefined} The tenant that the storage has recorded. Not public, but the elements read it. */
   storageTenant;
   /** @type {import('./index.js').ErrorData | undefined} Set while that is not this client's. useDraft() reads it. */
@@ -357,12 +357,12 @@ export class BaseClient extends RequestMethods {
 
   /**
    * Calls a method of the engine that takes content, and a `Guard` as its last argument.
-   * @param {string} method @param {any[]} args @param {Guard} [guard]
+   * @param {string} method @param {any[]} args @param {Guard['seen']} [seen]
    */
-  #callGuarded(method, args, { plaintextFallback, seen = this.#conversions.current } = {}) {
-    const all = [...args, { plaintextFallback, seen }];
+  #callGuarded(method, args, seen = this.#conversions.current) {
+    const all = [...args, guardOf(seen)];
     // Before its first snapshot, a tab knows no stored conversions.
-    const isNeeded = seen.length > 0 || (plaintextFallback === false && this.connection.state === 'closed');
+    const isNeeded = seen.length > 0 || this.connection.state === 'closed';
     return isNeeded ? this.#call('guarded', method, all) : this.#call(method, ...all);
   }
 
@@ -371,13 +371,14 @@ export class BaseClient extends RequestMethods {
    * @param {string} type @param {Record<string, any>} fields @param {AbortSignal} [signal]
    */
   async #ask(type, fields, signal) {
-    if (!signal) return this.#call('ask', type, fields);
+    const ask = (/** @type {string=} */ id) => this.#call('ask', type, fields, undefined, false, id, guardOf());
+    if (!signal) return ask();
     checkAborted(signal);
     const id = this.#platform.newId();
     // A leader tab of release 1.1.0 cannot withdraw a query, and completes it.
     const withdraw = () => this.#call('withdraw', id).catch(() => {});
     signal.addEventListener('abort', withdraw);
-    return this.#call('ask', type, fields, undefined, false, id).finally(() => {
+    return ask(id).finally(() => {
       signal.removeEventListener('abort', withdraw);
       checkAborted(signal);
     });
@@ -387,9 +388,9 @@ export class BaseClient extends RequestMethods {
   static callEngine(client, method, ...args) {
     return client.#call(method, ...args);
   }
-  /** @param {BaseClient} client @param {string} method @param {any[]} args @param {Guard} [guard] */
-  static callGuarded(client, method, args, guard) {
-    return client.#callGuarded(method, args, guard);
+  /** @param {BaseClient} client @param {string} method @param {any[]} args */
+  static callGuarded(client, method, ...args) {
+    return client.#callGuarded(method, args);
   }
   /** Also for subclasses. @param {BaseClient} client */
   static newMessageId(client) {
@@ -591,15 +592,15 @@ export class BaseClient extends RequestMethods {
    * @param {string} type @param {Record<string, any>} fields @param {string} [id] @param {Guard['seen']} [seen]
    * @returns {Promise<any>}
    */
-  #write(type, { plaintextFallback, ...fields }, id = BaseClient.newMessageId(this), seen = undefined) {
+  #write(type, fields, id = BaseClient.newMessageId(this), seen = undefined) {
     // Calling a mutation before connect() is a programming error. This rejection deliberately skips markHandled(), so
     // that it is reported as an unhandled rejection if the caller ignores the promise.
     if (!this.#wasConnected)
       return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' }));
     if (type === 'chat.create' && this.#options.encryption?.required) fields = { ...fields, encrypted: true };
     const converts = isConversion({ fields });
-    if (converts) this.#conversions.started({ id, fields, plaintextFallback });
-    let result = this.#callGuarded('write', [type, fields, id], { plaintextFallback, seen });
+    if (converts) this.#conversions.started({ id, fields });
+    let result = this.#callGuarded('write', [type, fields, id], seen);
     if (converts) result = result.finally(() => this.#conversions.ended(id));
     return markHandled(result.catch((error) => Promise.reject(Object.assign(error, { id }))));
   }
@@ -664,15 +665,13 @@ export class BaseClient extends RequestMethods {
    * @param {import('./index.js').StreamOptions} [options]
    */
   stream({ clientMsgId, ...message }, pieces, options) {
-    const { plaintextFallback } = message;
     /** @param {() => Guard['seen']} seen @returns {import('./streams/writer.js').Transport} */
     const transport = (seen) => ({
       canEncrypt: this.encryption.enabled,
       metadata: message.metadata,
       send: (content, id) => this.#write('send', { ...message, ...content }, id, seen()),
       remove: (place) => this.#call('ask', 'message.delete', { ...place, clientMsgId: BaseClient.newMessageId(this) }),
-      ask: (type, fields) =>
-        this.#call('ask', type, fields, undefined, false, undefined, { plaintextFallback, seen: seen() }),
+      ask: (type, fields) => this.#call('ask', type, fields, undefined, false, undefined, guardOf(seen())),
     });
     return this.#conversions.during((seen) => writeStream(transport(seen), pieces, { ...options, clientMsgId }));
   }
@@ -689,12 +688,11 @@ export class BaseClient extends RequestMethods {
    * @param {import('./index.js').UploadOptions} [options]
    */
   upload(where, file, options = {}) {
-    const { plaintextFallback, signal } = options;
+    const { signal } = options;
     return this.#conversions.during((seen) =>
       this.#attachments.upload(where, file, options, async () => {
         await this.#started;
-        const guard = { plaintextFallback, seen: seen() };
-        return guard.seen.length > 0 && unlessAborted(this.#callGuarded('awaitConversions', [where], guard), signal);
+        return seen().length > 0 && unlessAborted(this.#callGuarded('awaitConversions', [where], seen()), signal);
       }),
     );
   }

@@ -1,5 +1,5 @@
 // Decides what happens to content behind a conversion: a request in the outbox that encrypts its chat. The content
-// waits for the result. After a failure it is sent as plaintext, unless `plaintextFallback: false` protects it.
+// waits for the result. If the conversion is rejected or cancelled, the content fails, and a draft stays on the device.
 import { ParleyError } from './errors.js';
 
 /**
@@ -9,6 +9,8 @@ import { ParleyError } from './errors.js';
  */
 
 const DRAFTS = 'k/drafts';
+// Releases 1.4.0 and 1.5.0 send the content as plaintext, unless its guard or its conversion has this field.
+const NO_FALLBACK = { plaintextFallback: false };
 export const NOT_CONVERTED = {
   name: 'encryption_required',
   message: 'encryption was not turned on, so the content was not sent',
@@ -26,7 +28,13 @@ const targetOf = ({ fields: { chat, members } }) => (chat ? { chat } : { to: mem
 const isMessage = ({ type }) => type === 'send' || type === 'message.edit';
 
 /**
- * Release 1.3.0 would send a protected item or a local draft as plaintext, so its row looks rejected to it.
+ * An earlier release may get the guard, as the leader tab or from the storage.
+ * @param {Guard['seen']} [seen] @returns {Guard}
+ */
+export const guardOf = (seen) => ({ ...NO_FALLBACK, seen });
+
+/**
+ * Release 1.3.0 would send held content or a local draft as plaintext, so its row looks rejected to it.
  * @param {OutboxItem} item
  */
 export const toStored = (item) =>
@@ -53,12 +61,24 @@ export class Conversions {
   async load() {
     const { rows, cache } = this.#context;
     const [drafts] = await rows.get([DRAFTS]);
-    cache.localDrafts = new Map(drafts);
+    cache.localDrafts = new Set(new Map(drafts).keys());
+  }
+
+  /**
+   * Marks the stored messages that releases up to 1.5.0 have queued behind a conversion without `behind`.
+   * @param {OutboxItem[]} items The outbox. @returns {OutboxItem[]} The items to store again.
+   */
+  loaded(items) {
+    this.pending = items.filter(isConversion);
+    const unmarked = items.filter((item) => !item.behind && !item.error && !item.sent && this.mustWait(item));
+    for (const item of unmarked) item.behind = this.#targets(item.fields, {});
+    return unmarked;
   }
 
   /** @returns {import('./internal.js').Put[]} */
   get rows() {
-    return [[DRAFTS, [...this.#context.cache.localDrafts]]];
+    // With false instead of true, release 1.5.0 would send the chat's next draft.
+    return [[DRAFTS, [...this.#context.cache.localDrafts].map((chat) => [chat, true])]];
   }
 
   /** A direct chat whose other user is unknown may be that with any new user. @param {Where} a @param {Where} b */
@@ -75,35 +95,30 @@ export class Conversions {
     return this.pending.filter((one) => this.#mayBeSame(targetOf(one), where));
   }
 
-  /** Returns the targets of the conversions that protect new content. @param {Where} where @param {Guard} guard */
-  #protecting(where, { plaintextFallback, seen = [] }) {
-    return [...seen, ...this.pending]
-      .filter((one) => plaintextFallback === false || one.plaintextFallback === false)
-      .map(targetOf)
-      .filter((target) => this.#mayBeSame(target, where));
+  /** Returns the targets of the conversions that new content is behind. @param {Where} where @param {Guard} guard */
+  #targets(where, { seen = [] }) {
+    return [...seen, ...this.pending].map(targetOf).filter((target) => this.#mayBeSame(target, where));
   }
 
   /** Marks a new item, and returns the rows to store with it. @param {OutboxItem} item @param {Guard} guard */
   added(item, guard) {
-    if (guard.plaintextFallback === false) item.plaintextFallback = false;
-    if (isConversion(item)) this.pending.push(item);
-    const behind = this.#protecting(item.fields, guard);
+    if (isConversion(item)) this.pending.push(Object.assign(item, NO_FALLBACK));
+    const behind = this.#targets(item.fields, guard);
     if (isMessage(item) && behind.length > 0) item.behind = behind;
     return item.type === 'draft' ? this.#draftAdded(item, behind.length > 0) : [];
   }
 
   /**
-   * Later drafts repeat the text of a protected one, so they stay on the device too, until one is empty.
-   * @param {OutboxItem} item @param {boolean} isProtected
+   * Later drafts repeat the text of a local one, so they stay on the device too, until one is empty.
+   * @param {OutboxItem} item @param {boolean} isBehind
    */
-  #draftAdded(item, isProtected) {
+  #draftAdded(item, isBehind) {
     const { localDrafts } = this.#context.cache;
     const { chat, body } = item.fields;
-    const isLasting = isProtected || Boolean(localDrafts.get(chat));
-    const isLocal = isLasting || this.of({ chat }).length > 0 || this.#awaitsUser(item);
+    const isLocal = isBehind || localDrafts.has(chat) || this.#awaitsUser(chat);
     if (!body || !isLocal) return localDrafts.delete(chat) ? this.rows : [];
     item.isLocal = true;
-    localDrafts.set(chat, isLasting);
+    localDrafts.add(chat);
     return this.rows;
   }
 
@@ -113,9 +128,9 @@ export class Conversions {
     return rejected.filter(({ fields }) => isConversion({ fields }));
   }
 
-  /** @param {OutboxItem} draft */
-  #awaitsUser({ fields: { chat }, plaintextFallback }) {
-    return plaintextFallback === false && this.failed.some((one) => this.#mayBeSame(targetOf(one), { chat }));
+  /** @param {string} chat */
+  #awaitsUser(chat) {
+    return this.failed.some((one) => this.#mayBeSame(targetOf(one), { chat }));
   }
 
   /** Call it when an item is confirmed, rejected or cancelled. @param {OutboxItem} item */
@@ -130,7 +145,7 @@ export class Conversions {
     return isMessage(item) && this.of(item.fields).some(({ n }) => n < item.n);
   }
 
-  /** Returns true for a protected item whose conversion has failed. @param {OutboxItem} item */
+  /** Returns true for an item whose conversion has failed. @param {OutboxItem} item */
   mustFail(item) {
     const { behind, error, sent, fields } = item;
     return behind !== undefined && !error && !sent && !this.mustWait(item) && this.#wouldLeak(fields, behind);
@@ -146,7 +161,7 @@ export class Conversions {
    * @param {Where} where @param {Guard} guard
    */
   async wait(where, guard) {
-    const behind = this.#protecting(where, guard);
+    const behind = this.#targets(where, guard);
     while (this.of(where).length > 0) await new Promise((done, fail) => this.#waiting.push({ done, fail }));
     if (this.#wouldLeak(where, behind)) throw new ParleyError(NOT_CONVERTED);
     return this.#context.cache.isEncrypted(where);

@@ -300,13 +300,9 @@ export interface BanOptions {
   deleteMessages?: boolean;
 }
 
-/** Content waits while a request to encrypt its chat is pending. This decides what follows if that request fails. */
 export interface FallbackOptions {
-  /**
-   * By default, the content is then sent as plaintext. With false, it fails with `encryption_required`, and a draft
-   * stays on the device. On `encryptChat` and `createDirect`, false applies to all content behind that request.
-   */
-  plaintextFallback?: boolean;
+  /** @deprecated Has no effect: content always fails with the request to encrypt its chat. `true` is an error. */
+  plaintextFallback?: false;
 }
 
 export interface NewMessage<M = Metadata> extends FallbackOptions {
@@ -380,7 +376,7 @@ export interface StreamOptions {
 export type Streamed = Omit<Sent, 'state'> & { state: 'finished' | 'stopped' | 'interrupted' };
 
 /** A mutation that the server has not confirmed yet. It survives page reloads and restarts. */
-export interface Pending extends FallbackOptions {
+export interface Pending {
   id: string;
   /** The protocol request type, such as `send`, `message.edit` or `read`. */
   type: string;

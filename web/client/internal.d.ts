@@ -202,10 +202,9 @@ export interface OutboxItem extends Pending {
   clearEra?: string;
 }
 /** A request that encrypts a chat. */
-export type Conversion = Pick<Pending, 'id' | 'fields' | 'plaintextFallback'>;
+export type Conversion = Pick<Pending, 'id' | 'fields'>;
 /** What the engine needs to know about a call with content, to keep the content from leaving as plaintext. */
 export interface Guard {
-  plaintextFallback?: boolean;
   /** The conversions of any chat that the caller saw as pending. They may have ended since. */
   seen?: Conversion[];
 }

@@ -4,7 +4,7 @@
 import { backoff } from './backoff.js';
 import { coverEnd, newestSeq } from './cleared.js';
 import { lengthOf } from './codec.js';
-import { fromStored, isConversion, NOT_CONVERTED, toStored } from './conversions.js';
+import { fromStored, NOT_CONVERTED, toStored } from './conversions.js';
 import { isChange } from './optimistic.js';
 import { isOffline, ParleyError } from './errors.js';
 import { padded } from './messages.js';
@@ -97,7 +97,8 @@ export class Mutations {
   /** @param {OutboxItem[]} items The items read from storage. */
   load(items) {
     this.outbox.load(items.map(fromStored));
-    this.#context.conversions.pending = this.items.filter(isConversion);
+    const marked = this.#context.conversions.loaded(this.items);
+    if (marked.length > 0) this.#context.persist({ put: marked.map((item) => rowOf(item, item)) });
     this.#lastItem = this.#lastLoaded = items.at(-1)?.n ?? 0;
     this.#trimRejected();
   }

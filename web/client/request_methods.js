@@ -6,7 +6,6 @@ import { hasFilter } from './search_filters.js';
 import { checkAborted } from './transfer.js';
 
 /**
- * @typedef {import('./index.js').FallbackOptions} FallbackOptions
  * @typedef {import('./protocol.js').Sent} Sent
  * @typedef {import('./protocol.js').Message} Message
  */
@@ -41,7 +40,7 @@ export class RequestMethods extends ChannelMethods {
    * @param {Parameters<import('./index.js').Client['edit']>[3]} [options]
    * @returns {Promise<Sent>}
    */
-  edit(chat, seq, body, { metadata, messageId, plaintextFallback, ...options } = {}) {
+  edit(chat, seq, body, { metadata, messageId, ...options } = {}) {
     const hasMentions = Object.values(options).some((value) => value !== undefined);
     return this.#client.write('message.edit', {
       ...(hasMentions ? options : { keepMentions: true }),
@@ -50,18 +49,16 @@ export class RequestMethods extends ChannelMethods {
       chat,
       seq,
       body,
-      plaintextFallback,
     });
   }
   /**
    * @param {string} chat
    * @param {number} seq
    * @param {import('./protocol.js').Metadata} metadata
-   * @param {FallbackOptions} [options]
    * @returns {Promise<Sent>}
    */
-  editMetadata(chat, seq, metadata, options) {
-    return this.#client.write('message.edit', { chat, seq, metadata, metadataOnly: true, ...options });
+  editMetadata(chat, seq, metadata) {
+    return this.#client.write('message.edit', { chat, seq, metadata, metadataOnly: true });
   }
   /** @param {string} chat @param {number} seq @param {{forMe?: boolean}} [options] @returns {Promise<Sent>} */
   remove(chat, seq, { forMe } = {}) {
@@ -98,8 +95,8 @@ export class RequestMethods extends ChannelMethods {
     return this.#create({ kind: 'group', name, members, ...options }, disappearS);
   }
   /** @type {import('./index.js').Client['createDirect']} */
-  createDirect(user, { encrypted, disappearS, ...options } = {}) {
-    return this.#create({ kind: 'direct', members: [user], encrypted: encrypted || undefined, ...options }, disappearS);
+  createDirect(user, { encrypted, disappearS } = {}) {
+    return this.#create({ kind: 'direct', members: [user], encrypted: encrypted || undefined }, disappearS);
   }
   /** @param {object} fields @param {number} [disappearS] @returns {Promise<Sent>} */
   async #create(fields, disappearS) {
@@ -107,9 +104,9 @@ export class RequestMethods extends ChannelMethods {
     if (disappearS) await this.setRules(sent.chat, { disappearS }); // release 1.0.0 ignores the field
     return sent;
   }
-  /** @param {string} chat @param {FallbackOptions} [options] @returns {Promise<Sent>} */
-  encryptChat(chat, options) {
-    return this.#client.write('chat.rules', { chat, encrypted: 'on', ...options });
+  /** @param {string} chat @returns {Promise<Sent>} */
+  encryptChat(chat) {
+    return this.#client.write('chat.rules', { chat, encrypted: 'on' });
   }
   /** @param {string} chat @param {string} name @returns {Promise<Sent>} */
   rename(chat, name) {
@@ -211,9 +208,9 @@ export class RequestMethods extends ChannelMethods {
   tagChat(chat, tags) {
     return this.#client.set('chat.tag', { chat, tags });
   }
-  /** @param {string} chat @param {string} body @param {number} [replyTo] @param {FallbackOptions} [options] */
-  saveDraft(chat, body, replyTo, options) {
-    return this.#client.set('draft', { chat, body, replyTo, ...options });
+  /** @param {string} chat @param {string} body @param {number} [replyTo] */
+  saveDraft(chat, body, replyTo) {
+    return this.#client.set('draft', { chat, body, replyTo });
   }
 
   /** @param {string} user @param {boolean} [on] */
@@ -381,7 +378,7 @@ export class RequestMethods extends ChannelMethods {
   }
   /** @param {string} type @param {Record<string, any>} [fields] */
   request(type, fields = {}) {
-    return this.#client.call('ask', type, fields);
+    return this.#client.ask(type, fields);
   }
 }
 

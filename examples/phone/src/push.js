@@ -141,7 +141,7 @@ export function handleNotifications(getState, open) {
       await client.markRead(payload);
     } else if (action === 'reply') {
       // Android can report one action to both the task and the listener. With this ID, the reply is sent once.
-      await client.reply(payload, userText, { clientMsgId: `reply-${date}`, plaintextFallback: false });
+      await client.reply(payload, userText, { clientMsgId: `reply-${date}` });
       if (client.encryption.enabled) await client.encryption.flushKeys();
     } else {
       const target = await client.resolvePush(payload);

@@ -119,12 +119,11 @@ export class App {
     const client = this.#client;
     const { chat, seq, ...options } = args;
     const payload = args.payload && toWireNames(args.payload);
-    const fallback = { plaintextFallback: args.plaintextFallback };
     const methods = {
       send: () => client.send({ ...args, files: args.files?.map(toFile) }),
       // In React Native, a push handler shares the app's client.
       push_reply: () =>
-        payload ? client.reply(payload, args.body, { clientMsgId: args.clientMsgId, ...fallback }) : client.send(args),
+        payload ? client.reply(payload, args.body, { clientMsgId: args.clientMsgId }) : client.send(args),
       push_read: async () => ({ done: await client.markRead(payload, { receivedMs: args.receivedMs }) }),
       push_fetch: () => client.fetchPush(payload),
       resolve_push: () => client.resolvePush(payload),
@@ -133,14 +132,14 @@ export class App {
       download: async () => ({ base64: (await client.fileDataUrl(chat, seq, args.ref)).split(',')[1] }),
       clear_file_cache: () => client.clearFileCache(),
       retry: () => client.retry(args.clientMsgId),
-      edit_pending: () => client.editPending(args.clientMsgId, args.body, fallback),
+      edit_pending: () => client.editPending(args.clientMsgId, args.body),
       cancel_change: () => client.cancel(this.#changes[args.index ?? 0].id),
       retry_change: () => client.retry(this.#changes[args.index ?? 0].id),
       pin: () => client.pin(chat, seq, !args.off),
       pin_chat: () => client.pinChat(chat, !args.off),
-      draft: () => client.saveDraft(chat, args.body ?? '', args.replyTo, fallback),
+      draft: () => client.saveDraft(chat, args.body ?? '', args.replyTo),
       cancel: () => client.cancel(args.clientMsgId),
-      edit: () => client.edit(chat, seq, args.body, fallback),
+      edit: () => client.edit(chat, seq, args.body),
       edit_metadata: () => client.editMetadata(chat, seq, args.metadata),
       delete: () => client.remove(chat, seq, options),
       react: () => client.react(chat, seq, args.reaction, !args.off),
@@ -160,9 +159,9 @@ export class App {
       search_local: async () => ({ messages: await client.search(args.query, toSearchOptions(args)) }),
       encryption: () => callEncryption(client.encryption, args),
       flush: () => client.encryption.flushKeys(),
-      create_chat: () => client.createDirect(args.members[0], { encrypted: args.encrypted, ...fallback }),
-      encrypt_chat: () => client.encryptChat(chat, fallback),
-      forward: () => client.send({ chat, to: args.to, forward: { chat: args.from, seq }, ...fallback }),
+      create_chat: () => client.createDirect(args.members[0], { encrypted: args.encrypted }),
+      encrypt_chat: () => client.encryptChat(chat),
+      forward: () => client.send({ chat, to: args.to, forward: { chat: args.from, seq } }),
       report: () => client.report(chat, seq),
       reports: () => client.request('reports'),
       leave: () => client.leave(chat),
@@ -170,7 +169,7 @@ export class App {
       add_members: () => client.addMembers(chat, args.members),
       remove_members: () => client.removeMembers(chat, args.members),
       end_timer: () => client.setRules(chat, { disappearS: 0 }),
-      stream: () => client.stream({ chat, ...fallback }, [args.text]),
+      stream: () => client.stream({ chat }, [args.text]),
       history: () => client.history(chat, options),
       search: () => this.#runSearch(args),
       cancel_search: () => this.#search.abort(),

@@ -48,11 +48,6 @@ export class Conversions {
     model.onClose(() => clearTimeout(this.#resultTimer));
   }
 
-  /** Every call with content passes these options. A page's own client may be too old to accept them. */
-  get options() {
-    return 'holdsForConversion' in this.#model.client ? { plaintextFallback: false } : {};
-  }
-
   /** @param {Where} where */
   stateOf(where) {
     return this.#all.find((one) => this.#isSame(one, where))?.state;
@@ -107,11 +102,15 @@ export class Conversions {
     });
   }
 
-  /** While online, a rejection could reach the outbox before the content does. @param {Where} where */
+  /**
+   * While online, a rejection could reach the outbox before the content does. A page's own client may be of release
+   * 1.5.0 or earlier, which would then send the content.
+   * @param {Where} where
+   */
   #isHeldByClient(where) {
     const { client } = this.#model;
     const isQueued = this.#queued.some((one) => this.#isSame(one, where));
-    return isQueued && 'holdsForConversion' in client && client.connection.state === 'offline';
+    return isQueued && 'failsWithConversion' in client && client.connection.state === 'offline';
   }
 
   get #key() {

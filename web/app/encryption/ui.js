@@ -77,12 +77,12 @@ export class EncryptionUi {
   async startDirect(/** @type {string} */ user) {
     const { client, conversions, names } = this.#model;
     const old = client.directWith(user);
-    const create = () => client.createDirect(user, { encrypted: true, ...conversions.options });
+    const create = () => client.createDirect(user, { encrypted: true });
     if (!old || old.encrypted) return createAndOpen(this.#model, () => conversions.request({ to: user }, create));
     const convert = () => {
       // Rejoins the chat. Both requests enter the outbox now, and the second one reports a failure.
       if (old.role === 'none') client.createDirect(user).catch(() => {});
-      return client.encryptChat(old.id, conversions.options);
+      return client.encryptChat(old.id);
     };
     openConfirm(
       this.#model,

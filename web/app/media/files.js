@@ -425,7 +425,6 @@ async function transfer(model, upload, signal) {
   const { item, message, files } = upload;
   const { chat, to } = item.fields;
   const where = to ? { to } : { chat };
-  const { options } = model.conversions;
   /** @type {Attachment[]} */
   const attachments = [];
   let before = 0;
@@ -453,7 +452,6 @@ async function transfer(model, upload, signal) {
         contentType: type,
         signal,
         onProgress,
-        ...options,
         ...(model.isPersistent && { onBegin, resume: message.refs?.[i] }),
       }));
     attachments.push({ ...stored, ...(width && { width, height }) });
@@ -462,7 +460,7 @@ async function transfer(model, upload, signal) {
     if (!withThumbnail.includes(one)) continue;
     attachments.push(
       knownSmall ?? {
-        ...(await model.client.upload(where, /** @type {Blob} */ (small), { name, signal, ...options })),
+        ...(await model.client.upload(where, /** @type {Blob} */ (small), { name, signal })),
         ...smallSize,
         preview: true,
       },

@@ -23,8 +23,6 @@ import { HANDLER_MS, subjectOf } from './notifications.js';
 import { withFiles } from './outgoing_files.js';
 import { rowsWithPending } from './pending_rows.js';
 
-/** @typedef {import('../index.js').FallbackOptions} FallbackOptions */
-
 const PREFETCH_CHATS = 20;
 const FILE_CACHE_BYTES = 64 * 1024 * 1024;
 
@@ -167,15 +165,10 @@ export class OfflineClient extends BaseClient {
     const subject = subjectOf(data, this.threadsEnabled);
     return subject ? BaseClient.callEngine(this, 'fetchPush', subject) : null;
   }
-  /** @param {Record<string, unknown>} data @param {string} body @param {{clientMsgId?: string} & FallbackOptions} [options] */
-  async reply(data, body, { clientMsgId, ...options } = {}) {
+  /** @param {Record<string, unknown>} data @param {string} body @param {{clientMsgId?: string}} [options] */
+  async reply(data, body, { clientMsgId } = {}) {
     const subject = requireSubject(data, this.threadsEnabled, 'reply');
-    return BaseClient.callGuarded(
-      this,
-      'reply',
-      [subject, body, clientMsgId || BaseClient.newMessageId(this)],
-      options,
-    );
+    return BaseClient.callGuarded(this, 'reply', subject, body, clientMsgId || BaseClient.newMessageId(this));
   }
   /** @param {Record<string, unknown>} data @param {{receivedMs?: number}} [options] */
   async markRead(data, { receivedMs } = {}) {
@@ -202,13 +195,13 @@ export class OfflineClient extends BaseClient {
     for (const path of paths) this.#disk?.release(path);
     BaseClient.callEngine(this, 'sweepOutbox').catch(() => {}); // a closed client sweeps at its next start
   }
-  /** @param {string} id @param {FallbackOptions} [options] @returns {Promise<boolean>} */
-  retry(id, options) {
-    return BaseClient.callGuarded(this, 'retry', [id], options);
+  /** @param {string} id @returns {Promise<boolean>} */
+  retry(id) {
+    return BaseClient.callGuarded(this, 'retry', id);
   }
-  /** @param {string} id @param {string} body @param {FallbackOptions} [options] @returns {Promise<boolean>} */
-  editPending(id, body, options) {
-    return BaseClient.callGuarded(this, 'editPending', [id, body], options);
+  /** @param {string} id @param {string} body @returns {Promise<boolean>} */
+  editPending(id, body) {
+    return BaseClient.callGuarded(this, 'editPending', id, body);
   }
   /** @param {string} id @returns {Promise<string>} */
   pendingFileUrl(id) {

@@ -1,4 +1,5 @@
 // The engine's side of the methods that only the offline client has.
+import { guardOf } from '../conversions.js';
 import { ParleyError } from '../errors.js';
 import { rowOf } from '../mutations.js';
 import { emitState, emptyState } from '../state.js';
@@ -8,9 +9,6 @@ import { areJoinable, checkedSize, filesOf, fromChunks, readChunks } from './cop
  * @typedef {import('../internal.js').Guard} Guard
  * @typedef {import('./notifications.js').Subject} Subject
  */
-
-/** An item keeps its option, unless the call has one. @param {import('../index.js').Pending} item @param {Guard} [guard] */
-const guardOf = ({ plaintextFallback }, guard) => ({ plaintextFallback, ...guard });
 
 export class Methods {
   #context;
@@ -72,10 +70,9 @@ export class Methods {
   /** @param {Subject} subject @param {string} body @param {string} id @param {Guard} [given] */
   reply(subject, body, id, given) {
     const { actions, clock, conversions } = this.#context;
-    // A notification cannot show that a conversion has failed, so the user may still expect encryption.
-    const failed = given?.plaintextFallback === false ? conversions.failed : [];
-    // The conversions may end before the reply's chat is known.
-    const guard = { ...given, seen: [...(given?.seen ?? []), ...conversions.pending, ...failed] };
+    // The conversions may end before the reply's chat is known. A notification cannot show that one has failed, so
+    // the user may still expect encryption.
+    const guard = guardOf([...(given?.seen ?? []), ...conversions.pending, ...conversions.failed]);
     const inThread = subject.thread && { replyTo: subject.seq, threadOnly: true };
     return actions.add({ id, type: 'send', subject, fields: { body, ...inThread }, atMs: clock.wall(), guard });
   }
@@ -175,13 +172,13 @@ export class Methods {
     if (problem) throw new ParleyError(problem);
     mutations.outbox.remove(item);
     const rows = item.type === 'send' ? [rowOf(item)] : changes.remove([item]);
-    mutations.write(item.type, item.fields, id, rows, guardOf(item, guard));
+    mutations.write(item.type, item.fields, id, rows, guard);
     await persist({});
     return true;
   }
 
   /** @param {string} id @param {string} body @param {Guard} [guard] */
-  async editPending(id, body, guard) {
+  async editPending(id, body, guard = {}) {
     const { mutations, conversions, persist } = this.#context;
     const problem = mutations.validate('send', { body });
     if (problem) throw new ParleyError(problem);
@@ -190,8 +187,8 @@ export class Methods {
     item.fields = { ...item.fields, body };
     // The new text must not precede a conversion that was requested before it was written.
     const mustMove = !item.error && conversions.of(item.fields).some(({ n }) => n > item.n);
-    if (mustMove) await mutations.requeue(item, guardOf(item, guard));
-    else await persist({ put: [...conversions.added(item, guardOf(item, guard)), rowOf(item, item)] });
+    if (mustMove) await mutations.requeue(item, guard);
+    else await persist({ put: [...conversions.added(item, guard), rowOf(item, item)] });
     mutations.notify();
     return true;
   }

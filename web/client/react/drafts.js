@@ -11,8 +11,8 @@ import { draftKeyOf as keyOf } from '../id.js';
 /**
  * @typedef {import('../index.js').Client} Client
  * @typedef {{chat?: string, to?: string, thread?: number}} Place
- * @typedef {{text: string, replyTo: number, plaintextFallback?: boolean, isSecret?: boolean}} Draft `isSecret`: it was
- *   typed behind a conversion, and the client cannot protect it.
+ * @typedef {{text: string, replyTo: number, isSecret?: boolean}} Draft `isSecret`: it was typed behind a conversion,
+ *   and the client cannot protect it.
  * @typedef {Draft & {place: Place, isSaved?: boolean}} LocalDraft `isSaved`: the client has as much as it can hold.
  */
 
@@ -95,17 +95,16 @@ export class Drafts {
     if (this.#clientHolds && this.#client.pending.some(isConversion)) this.#save(key);
   }
 
-  /** False for a client of release 1.3.0, which sends a draft without waiting for a conversion. */
+  /** False for a client of release 1.5.0 or earlier, which can send a draft that was written behind a conversion. */
   get #clientHolds() {
-    return 'holdsForConversion' in this.#client;
+    return 'failsWithConversion' in this.#client;
   }
 
   /** The client protects at most the drafts of existing chats. @param {LocalDraft} draft */
-  #awaitsEncryptedChat({ place: { chat, to }, plaintextFallback }) {
-    const conversions = this.#client.pending
+  #awaitsEncryptedChat({ place: { chat, to } }) {
+    return this.#client.pending
       .filter(isConversion)
-      .filter(({ fields }) => (to ? fields.members?.[0] === to : !this.#clientHolds && fields.chat === chat));
-    return conversions.some((item) => plaintextFallback === false || item.plaintextFallback === false);
+      .some(({ fields }) => (to ? fields.members?.[0] === to : !this.#clientHolds && fields.chat === chat));
   }
 
   /** Saves a changed draft without waiting for a pause. @param {Place} place */
@@ -136,6 +135,8 @@ export class Drafts {
         for (const draft of drafts) {
           const key = keyOf(draft.place);
           if (this.#edited.has(key)) continue;
+          // Release 1.5.0 may have stored the draft without the mark.
+          if (draft.text && this.#awaitsEncryptedChat(draft)) draft.isSecret = true;
           this.#local.set(key, draft);
           if (!draft.isSaved) this.#waiting.add(key);
         }
@@ -173,9 +174,9 @@ export class Drafts {
   }
 
   /** The new chat may already have a draft from another device. @param {string} key @param {LocalDraft} draft */
-  #moveToChat(key, { place, text, plaintextFallback, isSecret }) {
+  #moveToChat(key, { place, text, isSecret }) {
     const texts = new Set([text, this.get(place).text].filter(Boolean));
-    if (text) this.write(place, { text: [...texts].join('\n'), plaintextFallback, isSecret });
+    if (text) this.write(place, { text: [...texts].join('\n'), isSecret });
     this.#set(key, undefined);
   }
 
@@ -186,7 +187,7 @@ export class Drafts {
     this.#waiting.delete(key);
     const draft = this.#local.get(key);
     if (!draft) return;
-    const { place, text, replyTo, plaintextFallback } = draft;
+    const { place, text, replyTo } = draft;
     const chat = this.#chatOf(place);
     if (!chat) {
       if (text || replyTo) this.#waiting.add(key);
@@ -195,9 +196,7 @@ export class Drafts {
     }
     if (isTooLong(text) || (draft.isSecret && !chat.encrypted)) return;
     this.#unqueued.add(draft);
-    const error = await this.#client
-      .saveDraft(chat.id, text, (text && replyTo) || undefined, { plaintextFallback })
-      .catch((error) => error);
+    const error = await this.#client.saveDraft(chat.id, text, (text && replyTo) || undefined).catch((error) => error);
     const isQueued = !this.#unqueued.delete(draft);
     if (this.#local.get(key) !== draft) return;
     const isClosed = error?.name === 'closed';

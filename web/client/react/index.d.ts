@@ -3,7 +3,18 @@
  * @module @parley/client/react
  */
 import type { ReactElement, ReactNode } from 'react';
-import type { Chat, Client, Connection, Message, Metadata, ParleyError, Pending, PersonNow, Thread } from '../index.js';
+import type {
+  Chat,
+  Client,
+  Connection,
+  FallbackOptions,
+  Message,
+  Metadata,
+  ParleyError,
+  Pending,
+  PersonNow,
+  Thread,
+} from '../index.js';
 
 /** A chat ID. Hooks accept null and undefined, for the time when no chat is selected. */
 type ChatId = string | null | undefined;
@@ -131,12 +142,11 @@ export interface Draft {
 }
 /**
  * Returns the draft of a chat, or with a chat ID, of one of its threads. A chat's draft is synced with the user's other
- * devices. With `plaintextFallback: false`, text typed while encryption is being turned on stays on the device, even if
- * that fails.
+ * devices. Text typed while encryption is being turned on stays on the device, even if that fails.
  */
 export declare function useDraft(
   chat: ChatId | { to: string },
-  options?: { thread?: number | null; plaintextFallback?: boolean },
+  options?: { thread?: number | null } & FallbackOptions,
 ): Draft;
 
 /** An attachment of a message, or one of the `files` of a pending message. */

@@ -28,6 +28,7 @@ function placeOf(chat, to, thread) {
  * @returns {import('./index.js').Draft}
  */
 export function useDraftOf(client, where, { thread, plaintextFallback } = {}) {
+  if (plaintextFallback) throw new TypeError('useDraft: plaintextFallback must be false; remove the option');
   const drafts = draftsOf(client);
   const to = typeof where === 'object' ? where?.to : undefined;
   const chat = typeof where === 'string' ? where : undefined;
@@ -45,7 +46,7 @@ export function useDraftOf(client, where, { thread, plaintextFallback } = {}) {
   useEffect(() => () => place && drafts.flush(place), [drafts, place]);
   const actions = useMemo(
     () => ({
-      setText: (/** @type {string} */ text) => place && drafts.write(place, { text, plaintextFallback }),
+      setText: (/** @type {string} */ text) => place && drafts.write(place, { text }),
       setReplyTo: (/** @type {number} */ replyTo) => place && drafts.write(place, { replyTo }),
       clear() {
         if (!place) return;
@@ -53,7 +54,7 @@ export function useDraftOf(client, where, { thread, plaintextFallback } = {}) {
         drafts.flush(place);
       },
     }),
-    [drafts, place, plaintextFallback],
+    [drafts, place],
   );
   return useMemo(() => ({ text, replyTo, ...actions }), [text, replyTo, actions]);
 }

@@ -54,16 +54,23 @@ export class Site {
     return client;
   }
 
-  // Like login(), but does not connect.
-  client(user, { rows = new MemoryRows(), tamper, delay, isPlain = false, ...options } = {}) {
-    const client = new BaseClient(
+  // Like login(), but does not connect. `Client` and `createEngine` may be those of another release.
+  client(user, { Client = BaseClient, createEngine, ...given } = {}) {
+    const { rows = new MemoryRows(), tamper, delay, isPlain = false, ...options } = given;
+    const client = new Client(
       {
         url: this.url,
         user,
         token: () => this.server.token(user),
         encryption: isPlain ? undefined : encryption({ recoveryKey: recoveryKeyOf(user), ...options }, rows),
       },
-      { newId: randomUUID, put, rows: async () => rows, open: (url, events) => this.#open(client, url, events) },
+      {
+        newId: randomUUID,
+        put,
+        createEngine,
+        rows: async () => rows,
+        open: (url, events) => this.#open(client, url, events),
+      },
     );
     this.#clients.push(Object.assign(client, { rows, tamper, delay, received: [] }));
     client.on('message', (message) => void (message.kind === 'text' && client.received.push(message)));

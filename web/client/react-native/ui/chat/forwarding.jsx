@@ -11,7 +11,6 @@ import { List } from '../base/list.jsx';
 import { SearchField } from '../base/search_field.jsx';
 import { enqueue } from '../composer/sending.js';
 import { useOptionalFeature, useParts, useTexts } from '../contexts.js';
-import { noFallback } from '../encryption/conversion.js';
 import { ListRow, RowText } from '../lists/list_row.jsx';
 import { useOverlay } from '../overlay/contexts.js';
 import { useSubscreen } from '../people/subscreen.jsx';
@@ -45,7 +44,7 @@ function Destinations({ message, onQueued }) {
     if (!(await confirm({ title: t.forwardAsk(title), text, action }))) return;
     const { chat, seq, messageId } = message;
     const forward = { chat, seq, messageId };
-    await enqueue(client, (clientMsgId) => client.send({ chat: to.id, forward, clientMsgId, ...noFallback(client) }));
+    await enqueue(client, (clientMsgId) => client.send({ chat: to.id, forward, clientMsgId }));
     onQueued(title);
   }
 

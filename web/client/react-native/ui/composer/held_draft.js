@@ -14,7 +14,7 @@ import { Store, useStore } from './store.js';
  * @param {number} [thread]
  */
 export function useHeldDraft({ id, peer }, thread) {
-  const draft = useDraft(peer && !thread ? { to: peer } : id, { thread, plaintextFallback: false });
+  const draft = useDraft(peer && !thread ? { to: peer } : id, { thread });
   const { setText, setReplyTo, clear } = draft;
   // Each chat has its own copy, so that a late callback cannot write its words into another.
   // biome-ignore lint/correctness/useExhaustiveDependencies: `clear` identifies the chat or thread

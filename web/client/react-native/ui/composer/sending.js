@@ -1,7 +1,7 @@
 // Hands the composer's content to the client.
 import { BaseClient } from '../../../client.js';
 import { readPoll } from '../../../view/polls.js';
-import { noFallback, whereOf } from '../encryption/conversion.js';
+import { whereOf } from '../encryption/conversion.js';
 import { outgoingFiles } from './files.js';
 import { mentionsAfterChange } from './mentions.js';
 
@@ -86,7 +86,6 @@ export function sendMessage(place, { text, replyTo, poll }, extras, rejected) {
     ...(target && { replyTo: target }),
     ...(mentions.length > 0 && { mentions }),
     ...(mentionAll && { mentionAll }),
-    ...noFallback(client),
   };
   return enqueue(client, (clientMsgId) => {
     if (thread && client.threadsAvailable)
@@ -100,5 +99,5 @@ export function sendEdit(place, message, text) {
   const { chat, seq, messageId, threadOnly = false } = message;
   const mentions = mentionsAfterChange(place, message, text, threadOnly);
   const { client } = place.viewer;
-  return client.edit(chat, seq, text, { ...mentions, messageId, ...noFallback(client) });
+  return client.edit(chat, seq, text, { ...mentions, messageId });
 }

@@ -7,12 +7,6 @@ import { useClientValue } from '../viewer.js';
  * @typedef {{chat?: string, to?: string}} Where
  */
 
-/**
- * Returns the option for each call with content. A client of release 1.3.0 would reject it.
- * @param {Client & {holdsForConversion?: boolean}} client
- */
-export const noFallback = (client) => (client.holdsForConversion ? { plaintextFallback: false } : {});
-
 /** Returns true for the error of content whose conversion has failed. @param {{name: string}} [error] */
 export const isWithheld = (error) => error?.name === 'encryption_required';
 

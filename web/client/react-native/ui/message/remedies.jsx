@@ -2,7 +2,7 @@ import { StyleSheet, View } from 'react-native';
 import { allowsPlaintext } from '../../../view/policies.js';
 import { Button } from '../base/button.jsx';
 import { useTexts } from '../contexts.js';
-import { isWithheld, noFallback, plaintextQuestion, useConversion } from '../encryption/conversion.js';
+import { isWithheld, plaintextQuestion, useConversion } from '../encryption/conversion.js';
 import { useOverlay } from '../overlay/contexts.js';
 import { usePhoneClient } from '../viewer.js';
 
@@ -20,7 +20,7 @@ export function Remedies({ pending: { id, fields, error }, onRewrite }) {
 
   async function retry() {
     if (mustAsk && !(await confirm(plaintextQuestion(t)))) return;
-    await client.retry(id, noFallback(client));
+    await client.retry(id);
   }
 
   return (

@@ -1,6 +1,5 @@
 import { Screen, ScreenHeader } from '../base/screen.jsx';
 import { useParts, useTexts } from '../contexts.js';
-import { noFallback } from '../encryption/conversion.js';
 import { useOverlay } from '../overlay/contexts.js';
 import { RoomDirectory } from '../rooms/room_directory.jsx';
 import { useHasDirectory } from '../rooms/search.js';
@@ -52,9 +51,7 @@ function NewEncryptedChat({ onCreated }) {
     // Both requests are queued at once, so that no message can get between them.
     const [, { chat }] = await Promise.all([
       isPlain && old.role === 'none' && client.createDirect(user), // starts a deleted chat again
-      isPlain
-        ? client.encryptChat(old.id, noFallback(client))
-        : client.createDirect(user, { encrypted: true, ...noFallback(client) }),
+      isPlain ? client.encryptChat(old.id) : client.createDirect(user, { encrypted: true }),
     ]);
     onCreated(chat);
   }
