@@ -29,11 +29,11 @@ def test_guests_and_partners_are_named_if_channels_are_open(site, run):
     ]
     export["channels.json"][0]["members"].append("UMEMBER")
     expected = {"UGUEST", "UOTHER", "UPARTNER"}
-    assert gainers(run("slack", export, "--open-public", "--strict", status=1)) == expected
+    assert gainers(run("slack", export, "--open-public", status=1)) == expected
     assert not list(site.items("chat.list"))
     assert "UGUEST" not in [user["user"] for user in site.items("user.list")]
     assert not gainers(run("slack", export, "--strict"))
-    assert gainers(run("slack", export, "--open-public")) == expected
+    assert gainers(run("slack", export, "--open-public", "--accept-gains")) == expected
     assert gainers(run("slack", export, "--strict", "--dry-run", status=1)) == expected  # the channel is still open
 
 
@@ -57,7 +57,7 @@ def test_the_workspaces_of_an_organization_are_named(run):
     for n, user in enumerate(("UA", "UB")):
         export[f"teams/{n}/users.json"] = [{"id": user}]
     export["teams/0/channels.json"] = [{"id": "C1", "name": "a", "members": ["UA"]}]
-    assert gainers(run("slack", export, "--dry-run", "--open-public")) == {"UB"}
+    assert gainers(run("slack", export, "--dry-run", "--open-public", status=1)) == {"UB"}
 
 
 @pytest.mark.parametrize(
@@ -79,7 +79,7 @@ def test_the_workspaces_of_an_organization_are_named(run):
     ],
 )
 def test_streams_restrictions_are_named(run, records, expected):
-    result = run("stream", {"a.json": records}, "--dry-run", "--open-public", "--strict", status=int(bool(expected)))
+    result = run("stream", {"a.json": records}, "--dry-run", "--open-public", status=int(bool(expected)))
     assert gainers(result) == set(expected)
     assert "Nothing was dropped" not in result.out
 

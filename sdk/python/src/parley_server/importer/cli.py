@@ -50,7 +50,9 @@ def _parse(argv: list[str] | None) -> argparse.Namespace:
     mode("--dry-run", action="store_true", help="write the report and change nothing; with a key, predict deletions")
     mode("--delete", action="store_true", help="delete the chats that importing this export has created")
     add("--force", action="store_true", help="with --delete: also delete chats that have live messages")
-    add("--strict", action="store_true", help="send nothing if a user would gain access that the export denies")
+    access = parser.add_mutually_exclusive_group().add_argument
+    access("--strict", action="store_true", help="the default: send nothing if a user would gain access")
+    access("--accept-gains", action="store_true", help="import although users gain access that the export denies")
     add("--keep-missing", action="store_true", help="keep imported messages that are missing from this export")
     add("--user-map", type=Path, metavar="FILE", help="old and new user IDs, as CSV or a JSON object")
     add("--files", action="store_true", help="copy files to parley instead of linking to them; uses $SLACK_TOKEN")
@@ -137,8 +139,8 @@ def _run(options: argparse.Namespace, report: Report, stack: ExitStack) -> None:
         backend, stage, ids, options.open_public, options.keep_missing, options.jobs, has_threads, options.list_public
     )
     check_open_chats(stage, target.is_open if target else lambda _: options.open_public)
-    if is_refused := options.strict and report.gains and not options.delete:
-        report.error("--strict", "nothing was sent, because users would gain access; to accept that, omit the option")
+    if is_refused := report.gains and not options.accept_gains and not options.delete:
+        report.error("access", "nothing was sent, because users would gain access; to accept that, add --accept-gains")
     if not target:
         print("This was a dry run: nothing was sent. Without a server, it cannot predict deletions.")
     elif options.dry_run:
