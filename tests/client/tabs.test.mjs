@@ -204,7 +204,14 @@ both('a tab with a conversion takes over from a leader of release 1.3.0', async 
     return client.send({ chat, body: 'secret' }).catch(({ name }) => name);
   }, chat);
   assert.equal(error, 'encryption_required');
-  await old.evaluate((chat) => client.send({ chat, body: 'public' }), chat);
+  // The leader can change again before the rejection is stored. The conversion is then pending once more, and a message
+  // from that moment is behind it too.
+  const sendPublic = () => old.evaluate((chat) => client.send({ chat, body: 'public' }).catch((e) => e.name), chat);
+  const result = await until('no conversion is pending', async () => {
+    const sent = await sendPublic();
+    return sent !== 'encryption_required' && sent;
+  });
+  assert.equal(result.chat, chat);
   await until('bob has the later message', () => bob.told.includes('public'));
   assert.ok(!bob.told.includes('secret'));
 });
