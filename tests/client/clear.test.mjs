@@ -90,6 +90,19 @@ test('a deleted group leaves the list when it is cleared', async (t) => {
   assert.deepEqual((await enter(t, 'ida')).chats, []);
 });
 
+test('a group that became a channel after the user left ends when it is cleared', async (t) => {
+  const { chat } = await call('cat', 'chat.create', { members: ['joe'] });
+  await call('cat', 'send', { chat, body: 'old' });
+  await call('joe', 'chat.leave', { chat });
+  await until('the inbox has the chat', async () => (await call('joe', 'chats')).chats);
+  const client = await enter(t, 'joe');
+  await until('the chat is listed', () => client.chat(chat)?.last);
+  await call('cat', 'chat.convert', { chat, channel: true });
+  await until('the device has dropped the entries', () => !client.chat(chat).last);
+  await client.clearChat(chat);
+  await until('the chat has ended', () => client.chat(chat).ended);
+});
+
 test('a request for a later or another message changes nothing', async () => {
   const { chat, seq } = await call('eve', 'send', { to: 'fay', body: 'kept' });
   for (const wrong of [0, seq + 1])

@@ -58,12 +58,13 @@ static mesh_err raise_bound(store_fsm *fsm, store_chat *chat, store_member *memb
 
 /* Returns the seq that a former member's request stands for. The client may not know where the membership ended:
  * - A subscriber who was a member before has seen later posts.
+ * - After a conversion to a channel, a former member's device has deleted its entries.
  * - Leaving a direct chat adds no entry, and the chat list omits the edits and reactions after the last message. */
 static uint64_t seq_of_former(store_fsm *fsm, const store_chat *chat, const store_member *member, uint64_t seq)
 {
     const uint64_t end = store_member_end(member, chat->head_seq);
     if (chat->kind != MESH__CHAT_KIND__CHAT_DIRECT) {
-        return mesh_min(seq, end);
+        return chat->channel ? end : mesh_min(seq, end);
     }
     Mesh__Entry *last;
     const bool covers_last_message =
