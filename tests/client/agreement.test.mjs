@@ -65,7 +65,6 @@ async function viewOf(client) {
     const chat = client.chat(id);
     view[id] = { ...chat, timeline: listed(chat, timeline.filter(isMessage)), messages: listed(chat, messages) };
     view[id].last = comparable(chat, chat.last);
-    if (chat.role === 'none') delete view[id].authors; // a former member learns of no renaming
   }
   return view;
 }
