@@ -83,6 +83,20 @@ test('a message to a user follows the conversion of a chat that the device does 
   assert.doesNotMatch(JSON.stringify(site.requests), /"secret"/);
 });
 
+test('a new device encrypts its first message to the user of a chat that has ended', async (t) => {
+  const site = await Site.up(t);
+  const [ann, bob] = await site.logins(['ann', 'bob']);
+  const { chat } = await ann.createDirect('bob', { encrypted: true });
+  await deliver(ann, chat, 'hello', bob);
+  await ann.leave(chat);
+  await ann.clearChat(chat);
+  await until('the chat has ended', () => ann.chats.length === 0);
+  const fresh = site.client('ann', { tamper: (frame) => frame.type === 'state' && delete frame.chats });
+  const [, sent] = await Promise.all([fresh.connect(), fresh.send({ to: 'bob', body: 'secret' })]);
+  assert.equal((await receive(bob, sent)).body, 'secret');
+  assert.doesNotMatch(JSON.stringify(site.requests), /"secret"/);
+});
+
 test('a request to a user does not overtake the conversion of the chat', async (t) => {
   const site = await Site.up(t);
   const [ann, bob] = await site.logins(['ann', 'bob']);

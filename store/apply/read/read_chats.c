@@ -25,7 +25,9 @@
 /* Adds a chat to the list, unless it has ended. A partial list omits all chats that the user has left. */
 static void add(store_user *user, mesh_slice chat, const Store__UserChatRow *row)
 {
-    const bool has_ended = store_ended_chats_contains(row);
+    char id[MESH_QID_MAX + 1] = "";
+    memcpy(id, chat.data, mesh_min(chat.size, MESH_QID_MAX));
+    const bool has_ended = store_ended_chats_omits(id, row);
     if ((has_ended && row->import_seq == 0) ||
         (row->standing == STORE_STANDING_LEFT && store_recent_is_partial(user->recent))) {
         return;

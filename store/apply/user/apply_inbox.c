@@ -256,9 +256,9 @@ static bool is_outside(const Store__UserChatRow *position)
 }
 
 /* Returns the chat's place in the user's chat list, or 0 if it is not listed. */
-static uint64_t listed_at(const Store__UserChatRow *position)
+static uint64_t listed_at(const char *chat, const Store__UserChatRow *position)
 {
-    return store_ended_chats_contains(position) ? 0 : position->inbox_seq;
+    return store_ended_chats_omits(chat, position) ? 0 : position->inbox_seq;
 }
 
 /* Appends the entry to one inbox. `prev` is the seq of the chat's previous entry that the user should receive. The
@@ -289,7 +289,7 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
         return MESH_OK;
     }
     bool asleep = prepare_user(fsm, user, entry, &position);
-    const uint64_t before = position.inbox_seq, place = listed_at(&position);
+    const uint64_t before = position.inbox_seq, place = listed_at(entry->chat, &position);
     const bool was_outside = is_outside(&position);
     store_import_order_on_entry(fsm, user, entry, &position);
     if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
@@ -408,7 +408,7 @@ static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
         marks = store_inbox_notice_resolve(fsm, marks, &position);
         Mesh__Entry row = store_inbox_notice_row(fsm, marks, &position);
         bool asleep = prepare_user(fsm, user, &row, &position);
-        const uint64_t place = listed_at(&position);
+        const uint64_t place = listed_at(marks->chat, &position);
         const bool was_outside = is_outside(&position);
         store_inbox_notice_apply(fsm, user, marks, &position);
         if (!marks->channel_notice->details_only) {

@@ -7,10 +7,15 @@
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/early_state.h"
 
-bool store_ended_chats_contains(const Store__UserChatRow *row)
+static bool has_ended(const Store__UserChatRow *row)
 {
     return row->standing == STORE_STANDING_LEFT &&
            (store_entry_user_is_subscriber(row) || (row->cleared_seq != 0 && row->cleared_seq >= row->last_seq));
+}
+
+bool store_ended_chats_omits(const char *chat, const Store__UserChatRow *row)
+{
+    return has_ended(row) && !(row->encrypted && mesh_id_is_direct(chat));
 }
 
 static void update_feed(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *row)
@@ -22,7 +27,7 @@ static void update_feed(store_fsm *fsm, store_user *user, const char *chat, Stor
     Mesh__ChatState *state = item->row.chat;
     /* The feed is ahead if the clearing has arrived before the row existed, or below level 16. */
     row->cleared_seq = mesh_max(row->cleared_seq, state->cleared_seq);
-    const bool ended = store_ended_chats_contains(row);
+    const bool ended = has_ended(row);
     if ((bool)state->ended != ended) {
         state->ended = ended;
         item->changed = true;
@@ -34,7 +39,7 @@ void store_ended_chats_update(store_fsm *fsm, store_user *user, const char *chat
     if (fsm->level >= STORE_GROUP_LEVEL_V2 && !user->is_placeholder) {
         update_feed(fsm, user, chat, row);
     }
-    if (store_ended_chats_contains(row)) {
+    if (store_ended_chats_omits(chat, row)) {
         store_recent_remove(&user->recent, chat, row->inbox_seq);
     }
 }

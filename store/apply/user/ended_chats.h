@@ -14,8 +14,9 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Returns true if the chat of this row has ended. */
-bool store_ended_chats_contains(const Store__UserChatRow *row);
+/* Returns true if the chat list omits the chat of this row. It keeps an encrypted direct chat that has ended: a device
+ * looks there before it writes to a user, and would otherwise send plaintext. */
+bool store_ended_chats_omits(const char *chat, const Store__UserChatRow *row);
 
 /* Call after a change of the row that can end the chat or list it again. Updates the state feed, and removes an ended
  * chat from the cached list. The caller saves the row. */
