@@ -32,6 +32,18 @@ test('an empty list tells loading, offline and no chats apart', async (t) => {
   await second.see('Loading…');
 });
 
+test('a chat that has ended is listed until its failed message is discarded', async (t) => {
+  const { chat } = await bob.createGroup('Order', ['ivy']);
+  const { phone } = await open(t, 'ivy', LIST);
+  await seeOrder(phone, 'Order');
+  await bob.deleteChat(chat, { forget: true });
+  await phone.see('No chats yet.');
+  await phone.run(({ client }, chat) => client.send({ chat, body: 'Late' }).catch(() => {}), chat);
+  await seeRow(phone, `chat-${chat}`, /a message wasn’t sent, You: Late/);
+  await phone.run(({ client }) => client.cancel(client.pending[0].id));
+  await phone.see('No chats yet.');
+});
+
 test('rows show previews and counts, and a change in one chat renders one row', async (t) => {
   const { chat } = await bob.createGroup('Team', ['ann', 'cat']);
   await cat.send({ chat, body: 'Hello **all**\nand Ann', mentions: ['ann'] });

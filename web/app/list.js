@@ -19,6 +19,7 @@ import {
   badgeLabel,
   badgeText,
   belongsInList,
+  endedWithUnsent,
   inOrder,
   isMuted,
   isUnread,
@@ -130,16 +131,6 @@ const hiddenDeps = (model) => [model.client.me, model.client.connection.live, mo
 
 /** Returns the unread threads outside of hidden requests. @param {Model} model */
 const countedThreads = (model) => model.state(HiddenRequests).visibleThreads(unreadThreads(model));
-
-/**
- * The client omits the chats that have ended, but the user must learn of a message that has failed there.
- * @param {Model} model
- * @param {import('../client/index.js').Pending[]} unsent
- */
-function endedWithUnsent({ client }, unsent) {
-  const ids = new Set(unsent.filter(({ type }) => type === 'send').map(({ fields }) => fields.chat));
-  return [...ids].flatMap((id) => client.chat(id) ?? []).filter((chat) => chat.ended);
-}
 
 /** Returns the chats of all views, in display order. */
 export function listedChats(/** @type {Model} */ model) {

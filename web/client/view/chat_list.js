@@ -43,6 +43,16 @@ export const belongsInList = ({ client }, chat, pending = client.pending) =>
   pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
 
 /**
+ * The client omits the chats that have ended, but the user must learn of a message that has failed there.
+ * @param {Pick<Viewer, 'client'>} viewer
+ * @param {Pending[]} unsent
+ */
+export function endedWithUnsent({ client }, unsent) {
+  const ids = new Set(unsent.filter(({ type }) => type === 'send').map(({ fields }) => fields.chat));
+  return [...ids].flatMap((id) => client.chat(id) ?? []).filter((chat) => chat.ended);
+}
+
+/**
  * Sorts pinned chats first, then by latest message. A chat with an unsent message counts as the newest. An imported
  * chat is sorted by its last imported message, even if its members changed later.
  * @param {Pick<Viewer, 'client'>} viewer

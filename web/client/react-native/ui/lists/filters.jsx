@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { useChats, useThreads } from '../../../react/index.js';
 import { withoutBadge } from '../../../view/blocked.js';
-import { badgeText, belongsInList, isUnread } from '../../../view/chat_list.js';
+import { badgeText, belongsInList, endedWithUnsent, isUnread } from '../../../view/chat_list.js';
 import { fold } from '../../../matching.js';
 import { Badge } from '../base/badge.jsx';
 import { Chip, Chips } from '../base/chips.jsx';
@@ -23,13 +23,25 @@ const FOLDERS = {
   hidden: (chat, isHidden) => !chat.archived && isHidden,
 };
 
+/** Returns the rows of the ended chats that have an unsent message. @returns {Chat[]} */
+function useEndedRows() {
+  const viewer = useViewer();
+  useClientValue('pending', ({ pending }) => endedWithUnsent(viewer, pending).length);
+  const { pending } = viewer.client;
+  return endedWithUnsent(viewer, pending).map((chat) => ({
+    ...chat,
+    pendingMessage: pending.findLast(({ type, fields }) => type === 'send' && fields.chat === chat.id),
+    failed: true,
+  }));
+}
+
 export function useFilter() {
   const viewer = useViewer();
   const hasSearch = useFeature('search');
   const [text, setText] = useState('');
   const [folder, setFolder] = useState(/** @type {Folder} */ ('all'));
 
-  const all = useChats();
+  const all = [...useEndedRows(), ...useChats()];
   const isLoading = useClientValue('me', ({ me }) => me.loading); // belongsInList() reads it
   // An unread thread returns a cleared chat to the list.
   useClientValue('threads', () => all.filter((chat) => chat.cleared && belongsInList(viewer, chat)).length);
