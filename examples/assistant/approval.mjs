@@ -43,7 +43,7 @@ export async function decide(parley, user, { chat, seq, metadata }, click) {
     throw error;
   }
   if (id === 'approve') {
-    await parley.call('user.set', { user, metadata: { plan } }); // stands in for a billing system
+    await parley.call('user.set', { user, metadata: { plan } }); // a real backend calls its billing system
     await parley.call('message.edit', {
       ...card,
       clientMsgId: `done-${click.messageId}`,
