@@ -1,5 +1,6 @@
 /* Tests the chats that leave a user's list, and the notices to a chat's former members. */
 #include "store/apply/chat/former_notices.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/subscribers.h"
@@ -261,16 +262,24 @@ TEST(chat_that_was_left_and_cleared_at_level_15_ends_when_it_is_cleared_again)
     pair_destroy(c.p);
 }
 
-TEST(deletion_reaches_more_former_members_than_one_step_handles)
+enum { BATCH = 100 };
+
+static harness *with_former_members(unsigned batches)
 {
-    enum { BATCH = 100, BATCHES = 2 * STORE_FORMER_NOTICES_STEP / BATCH + 1 };
     harness *r = fixture_ready();
     fixture_create(r, "ann", "room", "c", "", ALL);
-    for (unsigned i = 0; i < BATCHES; i++) {
+    for (unsigned i = 0; i < batches; i++) {
         ASSERT_KIND(subscribers_add(r, "ann", "room", subscribers_numbered(r, i * BATCH, BATCH)), SENT);
         ASSERT_KIND(subscribers_remove(r, "ann", "room", subscribers_numbered(r, i * BATCH, BATCH)), SENT);
         fixture_clear_seen(r);
     }
+    return r;
+}
+
+TEST(deletion_reaches_more_former_members_than_one_step_handles)
+{
+    enum { BATCHES = 2 * STORE_FORMER_NOTICES_STEP / BATCH + 1 };
+    harness *r = with_former_members(BATCHES);
     pair p = { .shards = { r, r } };
     ASSERT_KIND(delete_chat(r, "ann", fixture_qualify(r, "room"), false), SENT);
     pair_settle(&p);
@@ -279,6 +288,40 @@ TEST(deletion_reaches_more_former_members_than_one_step_handles)
         (void)snprintf(user, sizeof user, "u%05u", i);
         assert_int_equal(first_page(r, user)->n_chats, 0);
     }
+    fixture_destroy(r);
+}
+
+static size_t count_cleared_members(harness *r)
+{
+    store_chat *chat;
+    assert_int_equal(store_chats_get(r->core->fsm->chats, fixture_qualify(r, "room"), &chat), MESH_OK);
+    size_t n = 0;
+    for (size_t i = 0; i < chat->n_members; i++) {
+        n += chat->members[i]->cleared_seq != 0 ? 1 : 0;
+    }
+    return n;
+}
+
+TEST(forget_handles_one_step_at_once_and_is_charged_for_all_former_members)
+{
+    enum { FORMER = 3000 };
+    harness *r = with_former_members(FORMER / BATCH);
+    Mesh__ChatDelete request = MESH__CHAT_DELETE__INIT;
+    MESH_MSG(msg, CHAT_DELETE, chat_delete, &request);
+    Mesh__Payer payer = MESH__PAYER__INIT;
+    payer.user = request.user = fixture_qualify(r, "ann");
+    payer.rate = payer.burst = 10;
+    request.chat = msg.key = fixture_qualify(r, "room");
+    request.client_msg_id = fixture_id(r);
+    request.forget = true;
+    msg.payer = &payer;
+    ASSERT_KIND(fixture_call(r, &msg), SENT);
+    assert_in_range(count_cleared_members(r), 1, STORE_FORMER_NOTICES_STEP);
+
+    const uint64_t debt_ms = 1000 * (FORMER * STORE_WORK_NOTICE / STORE_WORK_TOKEN - payer.burst) / payer.rate;
+    assert_in_range(store_allowance_delay_ms(r->core->allowance, &msg, r->core->now.mono), debt_ms, 2 * debt_ms);
+    pair_settle(&(pair){ .shards = { r, r } });
+    assert_int_equal(count_cleared_members(r), FORMER + 1);
     fixture_destroy(r);
 }
 
