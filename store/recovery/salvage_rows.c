@@ -6,6 +6,7 @@
 
 #include "mesh/base/num.h"
 #include "store.pb-c.h"
+#include "store/apply/common/webhook_versions.h"
 #include "store/kv/row.h"
 
 typedef struct hex_key {
@@ -65,9 +66,44 @@ static mesh_err check_droppable(store_kv *kv, const store_key *key, char *why, s
     return err;
 }
 
+static bool is_copy_in_same_queue(const store_key *key, const store_key *copy)
+{
+    return key->size == copy->size && memcmp(key->data, copy->data, copy->size - sizeof(uint64_t)) == 0;
+}
+
+/* Records the dropped copies of one chat and webhook in their cursor, so that the webhook learns of the gap. `copy` is
+ * one of the n keys. A cursor that is missing or bad stays so. */
+static void note_dropped_copies(store_kv *kv, const store_key *copy, const store_key *keys, size_t n,
+                                store_kv_batch *batch)
+{
+    store_key key = *copy; /* without the seq, it differs from the cursor's key only in the table */
+    key.data[0] = STORE_TABLE_WEBHOOK_QUEUE;
+    key.size -= sizeof(uint64_t);
+    mesh_buf stored = { 0 }, value = { 0 };
+    mesh_arena *arena = mesh_arena_new();
+    Mesh__HookNews *cursor;
+    if (store_row_get(kv, &key, &mesh__hook_news__descriptor, arena, &stored, &cursor) == MESH_OK) {
+        for (size_t i = 0; i < n; i++) {
+            if (is_copy_in_same_queue(&keys[i], copy)) {
+                store_webhook_versions_note_uncopied(arena, cursor, store_key_number(store_key_slice(&keys[i])));
+            }
+        }
+        mesh_wire_pack(cursor, &value);
+        store_kv_batch_put(batch, store_key_slice(&key), mesh_buf_slice(&value));
+    }
+    mesh_arena_destroy(&arena);
+    mesh_buf_fini(&stored);
+    mesh_buf_fini(&value);
+}
+
 static mesh_err delete_rows(store_kv *kv, const store_key *keys, size_t n)
 {
     store_kv_batch *batch = store_kv_batch_new();
+    for (size_t i = 0; i < n; i++) { /* first, because a cursor may be dropped too */
+        if (keys[i].data[0] == STORE_TABLE_WEBHOOK_COPY && keys[i].size > sizeof(uint64_t)) {
+            note_dropped_copies(kv, &keys[i], keys, n, batch);
+        }
+    }
     for (size_t i = 0; i < n; i++) {
         store_kv_batch_delete(batch, store_key_slice(&keys[i]));
     }

@@ -112,3 +112,23 @@ test("an erased user's pending versions are reported as a gap", async () => {
     ['kept'],
   );
 });
+
+test("a tenant's erasure deletes what a key has posted as a non-member, also in a deleted chat", async () => {
+  const key = server.command('key', 'make', 'backend', '--rights', 'send,admin');
+  await server.restart();
+  const chats = [await beginOutage('bob'), await beginOutage('bob')];
+  for (const chat of chats) {
+    const { frame } = await server.call(key, 'send', { chat, body: 'canary', client_msg_id: randomUUID() });
+    assert.equal(frame.type, 'ack');
+  }
+  await call('ann', 'chat.delete', { chat: chats[0] });
+  server.command('tenant', 'erase', 'default', '--yes');
+  isDown = false;
+  await server.restart();
+  for (const chat of chats) {
+    const received = () => calls.filter((one) => one.chat === chat).flatMap(({ events }) => events);
+    await server.until('the backend has the deletion', () => received().some((event) => event.chat_deleted));
+    assert.equal(received()[0].type, 'gap');
+    assert.doesNotMatch(JSON.stringify(received()), /canary/);
+  }
+});

@@ -67,6 +67,12 @@ bool store_tenant_rows_is_suspended(const store_fsm *fsm, const char *qid)
     return mesh_tenant_table_is_suspended(fsm->tenant_table, qid);
 }
 
+bool store_tenant_rows_is_erasing(const store_fsm *fsm, const char *qid)
+{
+    const mesh_tenant_row *row = mesh_tenant_table_get(fsm->tenant_table, qid);
+    return row != NULL && row->erasing;
+}
+
 int64_t store_tenant_rows_policy(const store_fsm *fsm, const char *qid, mesh_tenant_limit policy)
 {
     return mesh_tenant_table_policy(fsm->tenant_table, fsm->conf, qid, policy);

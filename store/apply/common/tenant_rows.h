@@ -13,6 +13,7 @@ MESH_MUST mesh_err store_tenant_rows_load(store_kv *kv, mesh_tenant_table *table
 
 /* `qid` is a user or a chat of the tenant. */
 bool store_tenant_rows_is_suspended(const store_fsm *fsm, const char *qid);
+bool store_tenant_rows_is_erasing(const store_fsm *fsm, const char *qid);
 int64_t store_tenant_rows_policy(const store_fsm *fsm, const char *qid, mesh_tenant_limit policy);
 
 bool store_tenant_rows_validate_get(const Mesh__Msg *msg);

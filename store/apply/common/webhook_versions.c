@@ -6,6 +6,7 @@
 #include "mesh/base/num.h"
 #include "mesh/msg/stream_entry.h"
 #include "mesh/version.h"
+#include "store/apply/common/entry_resolve.h"
 
 static char none[] = "";
 
@@ -45,10 +46,10 @@ static size_t row_size(const store_key *key, const Mesh__HookCopy *copy)
     return key->size + mesh_wire_size(copy);
 }
 
-static void note_uncopied(store_fsm *fsm, Mesh__HookNews *cursor, uint64_t seq)
+void store_webhook_versions_note_uncopied(mesh_arena *arena, Mesh__HookNews *cursor, uint64_t seq)
 {
     if (cursor->uncopied == NULL) {
-        cursor->uncopied = mesh_arena_alloc(fsm->arena, sizeof *cursor->uncopied);
+        cursor->uncopied = mesh_arena_alloc(arena, sizeof *cursor->uncopied);
         mesh__hook_gap__init(cursor->uncopied);
         cursor->uncopied->first_seq = seq;
     }
@@ -136,7 +137,7 @@ void store_webhook_versions_add(store_fsm *fsm, const store_chat *chat, const ch
     store_key_webhook_copy(&key, chat->slot, chat->id, hook, entry->seq);
     const size_t size = row_size(&key, &copy);
     if (copy.entry == NULL || cursor->copied_bytes + size > STORE_WEBHOOK_VERSIONS_BYTES) {
-        note_uncopied(fsm, cursor, entry->seq);
+        store_webhook_versions_note_uncopied(fsm->arena, cursor, entry->seq);
         return;
     }
     cursor->copied_bytes += size;
@@ -146,7 +147,7 @@ void store_webhook_versions_add(store_fsm *fsm, const store_chat *chat, const ch
 /* ---- deleting ---- */
 
 /* Reads a copy into fsm->row_arena. Unlike a scan, this sees the writes and deletions of the current log entry. */
-static const Mesh__HookCopy *load_copy(store_fsm *fsm, const store_key *key)
+static Mesh__HookCopy *load_copy(store_fsm *fsm, const store_key *key)
 {
     mesh_arena_reset(fsm->row_arena);
     return store_row_load(fsm, key, &mesh__hook_copy__descriptor, fsm->row_arena);
@@ -197,7 +198,7 @@ void store_webhook_versions_acknowledge(store_fsm *fsm, const store_chat *chat, 
     store_fsm_close_scan(fsm, &scan);
 }
 
-/* Deletes copies that their webhooks have not received, and saves each webhook's cursor once. */
+/* Deletes or shortens copies that their webhooks have not received, and saves each webhook's cursor once. */
 typedef struct withdrawal {
     store_fsm *fsm;
     mesh_slot slot;
@@ -213,7 +214,8 @@ static void save_cursor(const withdrawal *w)
     }
 }
 
-static void withdraw(withdrawal *w, const char *hook, const store_key *key, const Mesh__HookCopy *copy)
+/* Loads the webhook's cursor. Returns false if a salvage has dropped the cursor that counted this copy. */
+static bool load_cursor(withdrawal *w, const char *hook, uint64_t seq)
 {
     store_fsm *fsm = w->fsm;
     store_key cursor_key;
@@ -226,13 +228,19 @@ static void withdraw(withdrawal *w, const char *hook, const store_key *key, cons
             fsm->error = MESH_CORRUPT;
         }
     }
+    return w->cursor.seq != 0 && seq >= w->cursor.seq;
+}
+
+static void withdraw(withdrawal *w, const char *hook, const store_key *key, const Mesh__HookCopy *copy)
+{
+    store_fsm *fsm = w->fsm;
     fsm->entry.needs_purge = true;
     const uint64_t seq = store_key_number(store_key_slice(key));
-    if (w->cursor.seq != 0 && seq >= w->cursor.seq) {
+    if (load_cursor(w, hook, seq)) {
         delete_copy(fsm, key, copy, &w->cursor);
-        note_uncopied(fsm, &w->cursor, seq);
+        store_webhook_versions_note_uncopied(fsm->arena, &w->cursor, seq);
     } else {
-        store_rows_remove(fsm->rows, key); /* a salvage has dropped the cursor that counted this copy */
+        store_rows_remove(fsm->rows, key);
     }
 }
 
@@ -288,13 +296,36 @@ static bool has_content_of(const Mesh__HookCopy *copy, const char *user, bool on
            strcmp(version->sender, user) == 0;
 }
 
+static void erase_mentions(withdrawal *w, const char *hook, const store_key *key, Mesh__HookCopy *copy,
+                           const char *user)
+{
+    const size_t size = mesh_wire_size(copy);
+    bool changed = copy->entry != NULL && store_entry_resolve_erase_mention(copy->entry, user);
+    for (size_t i = 0; i < copy->n_partials; i++) {
+        changed = store_entry_resolve_erase_mention(copy->partials[i], user) || changed;
+    }
+    if (!changed) {
+        return;
+    }
+    if (load_cursor(w, hook, store_key_number(store_key_slice(key)))) {
+        w->cursor.copied_bytes -= mesh_min(w->cursor.copied_bytes, size - mesh_wire_size(copy));
+    }
+    store_rows_pack(w->fsm->rows, key, copy, STORE_ROW_ENTRY);
+    w->fsm->entry.needs_purge = true;
+}
+
 static void erase_copy(withdrawal *w, const char *hook, uint64_t seq, const char *user, bool only_forwards)
 {
     store_key key;
     store_key_webhook_copy(&key, w->slot, w->chat, hook, seq);
-    const Mesh__HookCopy *copy = load_copy(w->fsm, &key);
-    if (copy != NULL && has_content_of(copy, user, only_forwards)) {
+    Mesh__HookCopy *copy = load_copy(w->fsm, &key);
+    if (copy == NULL) {
+        return;
+    }
+    if (user == NULL || has_content_of(copy, user, only_forwards)) {
         withdraw(w, hook, &key, copy);
+    } else if (!only_forwards) {
+        erase_mentions(w, hook, &key, copy, user);
     }
 }
 
@@ -310,7 +341,8 @@ size_t store_webhook_versions_erase(store_fsm *fsm, const store_chat *chat, cons
     store_scan scan = store_scan_prefix(fsm->kv, &prefix);
     while (store_scan_next(&scan) && fsm->error == MESH_OK) {
         bytes += scan.key.size + scan.value.size;
-        if (memmem(scan.value.data, scan.value.size, user, strlen(user)) != NULL) { /* spares most lookups */
+        /* The search spares most lookups. */
+        if (user == NULL || memmem(scan.value.data, scan.value.size, user, strlen(user)) != NULL) {
             const char *hook = (const char *)store_key_rest(scan.key, &prefix).data;
             erase_copy(&w, hook, store_key_number(scan.key), user, only_forwards);
         }
@@ -325,4 +357,14 @@ size_t store_webhook_versions_erase(store_fsm *fsm, const store_chat *chat, cons
     }
     save_cursor(&w);
     return bytes;
+}
+
+mesh_err store_webhook_versions_exist(store_fsm *fsm, mesh_slot slot, const char *chat)
+{
+    store_key prefix;
+    store_key_webhook_copies(&prefix, slot, chat);
+    store_scan scan = store_scan_prefix(fsm->kv, &prefix);
+    const bool exists = store_scan_next(&scan);
+    const mesh_err err = store_scan_close(&scan, MESH_OK);
+    return err == MESH_OK && !exists ? MESH_NOT_FOUND : err;
 }

@@ -9,10 +9,14 @@
  *
  * A piece of a stream is no version. An entry that deletes open streams carries their text so far, as *partials*.
  *
- * A version has no copy if the chat's copies were at their limit, if its copy has expired, or if its author was erased.
- * It is then sent from the chat's rows, and is reported as a *gap* if its message has changed or is gone. A missing row
- * does not say whether it was a version, so the webhook's cursor (store/apply/common/webhook_queue.h) has a range of
- * seqs that includes all versions without a copy.
+ * A version has no copy if the chat's copies were at their limit, if its copy has expired or a salvage has dropped it,
+ * or if its author or tenant was erased. It is then sent from the chat's rows, and is reported as a *gap* if its
+ * message has changed or is gone. A missing row does not say whether it was a version, so the webhook's cursor
+ * (store/apply/common/webhook_queue.h) has a range of seqs that includes all versions without a copy.
+ *
+ * A user's erasure does not visit the chats in which that user has posted as a non-member. While a tenant is being
+ * erased, a request to delete a chat therefore deletes all its copies, and the list of the tenant's chats includes the
+ * deleted chats that still have some.
  *
  * All functions may set fsm->error. */
 #ifndef STORE_WEBHOOK_VERSIONS_H
@@ -33,6 +37,11 @@ bool store_webhook_versions_is_current(const Mesh__Entry *message, uint64_t seq)
 /* Returns the time before which copies have expired. */
 uint64_t store_webhook_versions_cutoff(uint64_t now_ms);
 
+/* Adds seq to the cursor's range of versions without a copy. The caller saves the cursor. */
+void store_webhook_versions_note_uncopied(mesh_arena *arena, Mesh__HookNews *cursor, uint64_t seq);
+/* Returns MESH_OK if the chat has a copy for any webhook. Errors: MESH_NOT_FOUND; as store_scan_close. */
+MESH_MUST mesh_err store_webhook_versions_exist(store_fsm *fsm, mesh_slot slot, const char *chat);
+
 /* Makes this open stream a partial of the next chat entry. NULL means that the entry may delete unknown streams. */
 void store_webhook_versions_note_stream(store_fsm *fsm, const Mesh__Entry *message);
 /* Copies a version that was just appended. The caller saves the cursor. */
@@ -44,8 +53,9 @@ void store_webhook_versions_acknowledge(store_fsm *fsm, const store_chat *chat, 
 
 /* Deletes the webhook's oldest copies of a chat in fsm->slot, as far as they were made before before_ms. */
 void store_webhook_versions_delete(store_fsm *fsm, const char *chat, const char *hook, uint64_t before_ms);
-/* Deletes the chat's copies that have the user's content, or only the forwards of it, for all webhooks. Returns the
- * number of bytes read. */
+/* Deletes the chat's copies that have the user's content, or only the forwards of it, for all webhooks. Unless
+ * only_forwards is set, the other copies lose their mentions of the user. If `user` is NULL, deletes all copies.
+ * Returns the number of bytes read. */
 size_t store_webhook_versions_erase(store_fsm *fsm, const store_chat *chat, const char *user, bool only_forwards);
 
 #endif

@@ -11,6 +11,8 @@
 #include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/tenant_index.h"
+#include "store/apply/common/tenant_rows.h"
+#include "store/apply/common/webhook_versions.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/account.h"
 #include "store/kv/kv_warm.h"
@@ -314,6 +316,13 @@ static bool has_room(const scanner *s)
            s->scan->visited < STORE_READ_DIRECTORY_VISITS;
 }
 
+/* A tenant's erasure must delete a deleted chat again if it has copies (store/apply/common/webhook_versions.h). */
+static bool may_list_deleted(const scanner *s, const char *id)
+{
+    return s->scan->target == MESH__SCAN_TARGET__SCAN_CHATS && s->scan->kind == MESH__KIND_FILTER__KIND_ANY &&
+           s->scan->usage == NULL && store_tenant_rows_is_erasing(s->fsm, id);
+}
+
 /* Processes the tenant's remaining users or chats in the current slot, while the step has room. */
 static mesh_err scan_slot(scanner *s)
 {
@@ -332,6 +341,9 @@ static mesh_err scan_slot(scanner *s)
         }
         scan->after = mesh_arena_strdup(s->arena, id.s + tenant_size);
         mesh_err err = store_read_directory_selects(&s->step, s->arena, it->value);
+        if (err == MESH_NOT_FOUND && may_list_deleted(s, id.s)) {
+            err = store_webhook_versions_exist(s->fsm, (mesh_slot)scan->slot, id.s);
+        }
         if (err == MESH_OK) {
             err = add_item(s, id.s, it->value);
         }

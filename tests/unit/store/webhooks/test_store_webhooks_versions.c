@@ -3,6 +3,7 @@
 #include "mesh/conf/conf_priv.h"
 #include "store/apply/common/webhook_versions.h"
 #include "store/core/core_state.h"
+#include "store/recovery/salvage_rows.h"
 #include "store/webhooks/webhooks_state.h"
 #include "tests/fixtures/store/delivery.h"
 #include "tests/fixtures/store/edits.h"
@@ -336,6 +337,109 @@ TEST(erasure_reaches_the_copies_of_a_deleted_chat)
     erase_user(r, "bob");
     assert_int_equal(change_count_rows_with(r, "canary"), 0);
     assert_string_equal(read_journal(r), "gap2-2 gap4-5 3=kept 5=-");
+    fixture_destroy(r);
+}
+
+static void mention_ann_and_bob(harness *r, bool as_stream)
+{
+    char *mentions[] = { fixture_qualify(r, "ann"), fixture_qualify(r, "bob") };
+    Mesh__Send send = fixture_send_body(r, "ann", fixture_qualify(r, "g1"), NULL, fixture_id(r), as_stream ? "" : "hi");
+    send.stream = as_stream;
+    send.mentions = mentions;
+    send.n_mentions = 2;
+    const Mesh__Msg *answer = change_send_more(r, &send);
+    ASSERT_KIND(answer, SENT);
+    if (as_stream) {
+        ASSERT_KIND(change_stream(r, "ann", answer->sent, 1, "so far"), DONE);
+    }
+}
+
+TEST(erasure_removes_mentions_from_the_copies_of_other_users)
+{
+    harness *r = with_group("versions");
+    begin_outage(r);
+    mention_ann_and_bob(r, false);
+    mention_ann_and_bob(r, true);
+    delete_group(r);
+    erase_user(r, "bob");
+    fixture_push_up(r, FIXTURE_P1, 22);
+    const Mesh__HookJob *job = fixture_wait_webhook_job(r, 1000)->hook_job;
+    assert_int_equal(job->n_gaps, 0);
+    assert_int_equal(job->n_partials, 1);
+    assert_int_equal(job->partials[0]->n_mentions, 1);
+    assert_int_equal(job->entries[0]->n_mentions, 1);
+    assert_string_equal(job->entries[0]->mentions[0], "default/ann");
+    fixture_destroy(r);
+}
+
+static void suspend_tenant(harness *r, bool erasing)
+{
+    Mesh__TenantSet set = MESH__TENANT_SET__INIT;
+    MESH_MSG(msg, TENANT_SET, tenant_set, &set);
+    set.name = "default";
+    set.suspended = MESH__SWITCH__SWITCH_ON;
+    set.erasing = erasing ? MESH__SWITCH__SWITCH_ON : MESH__SWITCH__SWITCH_OFF;
+    msg.key = fixture_qualify(r, "ann");
+    ASSERT_KIND(fixture_call(r, &msg), TENANT_ROW);
+}
+
+static size_t count_listed_chats(harness *r)
+{
+    Mesh__DirectoryScan scan = MESH__DIRECTORY_SCAN__INIT;
+    MESH_MSG(msg, DIRECTORY_SCAN, directory_scan, &scan);
+    mesh_qid key = { 0 };
+    scan.tenant = "default/";
+    scan.target = MESH__SCAN_TARGET__SCAN_CHATS;
+    scan.limit = 10;
+    mesh_id_in_slot(r->core->fsm->hash_key, scan.tenant, 0, &key);
+    msg.key = key.s;
+    const Mesh__Msg *answer = fixture_call(r, &msg);
+    ASSERT_KIND(answer, DIRECTORY_SCAN);
+    assert_int_equal(answer->directory_scan->slot, MESH_SLOTS);
+    return answer->directory_scan->n_chats;
+}
+
+/* No user is erased here, because that would not reach the chat of a non-member's post. */
+TEST(tenant_erasure_lists_and_deletes_each_chat_that_has_copies)
+{
+    for (unsigned was_deleted = 0; was_deleted < 2; was_deleted++) {
+        harness *r = with_group("versions");
+        begin_outage(r);
+        fixture_post_text(r, "bob", "g1", "canary 1");
+        open_stream(r, "bob", "canary 2");
+        suspend_tenant(r, false);
+        if (was_deleted) {
+            delete_group(r);
+            assert_int_equal(count_listed_chats(r), 0);
+            assert_int_equal(change_count_rows_with(r, "canary"), 2);
+        }
+        suspend_tenant(r, true);
+        assert_int_equal(count_listed_chats(r), 1);
+        delete_group(r);
+        assert_int_equal(change_count_rows_with(r, "canary"), 0);
+        assert_int_equal(count_listed_chats(r), 0);
+        assert_string_equal(read_journal(r), "gap2-4 4=-");
+        fixture_destroy(r);
+    }
+}
+
+TEST(copies_that_a_salvage_drops_are_gaps)
+{
+    harness *r = with_group("versions");
+    begin_outage(r);
+    edit_price(r);
+    delete_group(r);
+    const mesh_slot slot = mesh_id_slot(r->core->fsm->hash_key, GROUP);
+    store_core_destroy(&r->core);
+    store_key keys[2];
+    store_key_webhook_copy(&keys[0], slot, GROUP, "app", 2);
+    store_key_webhook_copy(&keys[1], slot, GROUP, "app", 3);
+    char why[200];
+    assert_int_equal(store_salvage_rows_drop(r->kv, keys, 2, NULL, why, sizeof why), MESH_OK);
+    store_kv_close(&r->kv);
+    fixture_open(r);
+    fixture_with_router(r);
+    assert_string_equal(read_journal(r), "gap2-3 5=80 6=-");
     fixture_destroy(r);
 }
 
