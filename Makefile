@@ -73,7 +73,8 @@ LINK_FLAGS := $(LDFLAGS_$(MODE)) $(LTO) $(CFLAGS) $(LDFLAGS)
 LDLIBS := $(shell $(PKG_CONFIG) --libs $(PKGS)) -lpthread -lm
 
 # We depend on the internals of LevelDB 1.23: store/kv replaces the twelve symbols of LEVELDB_WRAP, which needs the
-# static library, and store/kv/kv_manifest.c reads the manifest. Review both before leveldb-checked accepts another version.
+# static library, and store/kv/files/kv_manifest.c reads the manifest. Review both before leveldb-checked accepts
+# another version.
 LEVELDB_A := $(firstword $(wildcard $(patsubst -L%,%/libleveldb.a,$(filter -L%,$(LDFLAGS))) \
     $(shell $(CC) -print-file-name=libleveldb.a)))
 LEVELDB_LIBS := $(LEVELDB_A) -l:libstdc++.so.6 -l:libsnappy.so.1
@@ -81,7 +82,7 @@ LEVELDB_WRAP := _ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE \
     _ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_ _ZN7leveldb6crc32c6ExtendEjPKcm \
     _ZN7leveldb8MemTable22ApproximateMemoryUsageEv _ZNSt6thread6detachEv pread \
     _ZN7leveldb17FilterBlockReaderC1EPKNS_12FilterPolicyERKNS_5SliceE
-# For store/kv/kv_table_blocks.c.
+# For store/kv/files/kv_table_blocks.c.
 LEVELDB_WRAP += _ZN7leveldb12BlockBuilderC1EPKNS_7OptionsE _ZNK7leveldb12BlockBuilder19CurrentSizeEstimateEv \
     _ZN7leveldb12TableBuilder3AddERKNS_5SliceES3_ _ZN7leveldb18FilterBlockBuilder10StartBlockEm \
     _ZN7leveldb18FilterBlockBuilder6FinishEv
@@ -105,7 +106,7 @@ PROTO_H := $(PROTOS:%=$(B)/proto/%.pb-c.h) $(B)/proto/client_descriptions.h
 PROTO_O := $(PROTOS:%=$(B)/proto/%.pack.o)
 sources = $(sort $(shell find -H $(1) -name '$(or $(2),*.c)'))
 RAFT_PROBE := store/consensus/libraft_probe.c
-LEVELDB_PROBE := store/kv/kv_version_probe.c
+LEVELDB_PROBE := store/kv/leveldb/kv_version_probe.c
 LIB_C := $(filter-out command/main.c $(RAFT_PROBE) $(LEVELDB_PROBE),$(call sources,mesh presence edge router push store client command))
 LIB_O := $(LIB_C:%.c=$(B)/%.o)
 UNIT := $(patsubst %.c,$(B)/%,$(call sources,tests/unit,test_*.c))
@@ -202,7 +203,7 @@ $(B)/libfixtures.a: $(FIXTURE_O)
 	$(call show,AR) $(AR) rcs $@ $^
 
 # tests/simulator/kv_mem.c implements store/kv/kv.h in memory. It is linked before the archive and therefore replaces
-# store/kv/kv.o in unit and simulation tests. Only tests/unit/disk uses LevelDB.
+# store/kv/leveldb/kv.o in unit and simulation tests. Only tests/unit/disk uses LevelDB.
 $(B)/tests/unit/disk/%: $(B)/tests/unit/disk/%.o $(B)/libfixtures.a $(B)/libserver.a
 	$(LINK) -lcmocka $(LDLIBS)
 

@@ -39,7 +39,7 @@ function checkLink(page, target) {
   if (fragment && !anchors(file).includes(fragment)) return `${file} has no heading #${fragment}`;
 }
 
-// A path such as store/kv/kv.c, tests/simulator, edge/ws/ws*.c or */serve.c must match a file or folder.
+// A path such as store/kv/leveldb/kv.c, tests/simulator, edge/ws/ws*.c or */serve.c must match a file or folder.
 const tops = new Set(files.filter((file) => file.includes('/')).map((file) => file.split('/')[0]));
 function checkPath(name) {
   if (!tops.has(name.split('/')[0]) && !name.startsWith('*/')) return;

@@ -16,9 +16,9 @@
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
 #include "store/database_priv.h"
-#include "store/kv/kv_disk.h"
-#include "store/kv/kv_format.h"
-#include "store/kv/kv_warm.h"
+#include "store/kv/leveldb/kv_disk.h"
+#include "store/kv/leveldb/kv_format.h"
+#include "store/kv/leveldb/kv_warm.h"
 
 /* Bytes that the path buffer must have left after the database path, for the suffixes that store/kv/ appends to it. */
 #define BESIDE_MAX 64

@@ -13,8 +13,8 @@
 #include "mesh/os/system.h"
 #include "store/apply/model/metrics.h"
 #include "store/database_priv.h"
-#include "store/kv/kv_disk.h"
-#include "store/kv/kv_format.h"
+#include "store/kv/leveldb/kv_disk.h"
+#include "store/kv/leveldb/kv_format.h"
 #include "store/refound.h"
 #include "store/reserve.h"
 

@@ -11,7 +11,7 @@
 
 #include "mesh/base/num.h"
 #include "mesh/os/file.h"
-#include "store/kv/kv_files.h"
+#include "store/kv/files/kv_files.h"
 
 #define MIB (UINT64_C(1) << 20)
 #define SPARE_BLOCKS 4 /* disk blocks left free for the file system's own metadata about the reserve file */

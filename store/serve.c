@@ -28,7 +28,7 @@
 #include "store/crash_log.h"
 #include "store/database.h"
 #include "store/incidents.h"
-#include "store/kv/kv_read.h"
+#include "store/kv/files/kv_read.h"
 
 /* A loop iteration that takes this long counts as slow, and run_core() then spends extra time applying the Raft log. */
 #define SLOW_ITERATION_MS 5

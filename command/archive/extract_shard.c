@@ -15,7 +15,7 @@
 #include "mesh/os/permission.h"
 #include "mesh/text/utf8.h"
 #include "mesh/version.h"
-#include "store/kv/kv_files.h"
+#include "store/kv/files/kv_files.h"
 
 typedef enum stage { LOADING, REPLAYING, LISTED } stage;
 

@@ -18,7 +18,7 @@
 #define RETENTION_SCAN_S 3600      /* the default of store.retention_scan_s */
 #define RETENTION_SCAN_RATE 4000.0 /* chats and users per second (store/leader/retention_scan.h) */
 
-/* The limit that a store derives from store.max_open_files = 0, for tables of format 2 (store/kv/kv_disk.h). */
+/* The limit that a store derives from store.max_open_files = 0, for tables of format 2 (store/kv/leveldb/kv_disk.h). */
 #define TABLE_BYTES (32 * SIZE_MIB)
 #define TABLE_BYTES_PER_MEMORY_BYTE (64.0 / 4)
 #define TABLES_MIN 256

@@ -9,7 +9,7 @@
 #define SCORE_STEP 0.01
 #define SCORES 1300
 
-#define KEPT_ENTRIES 2 /* the first and the last one (store/apply/chat/cold_select.h) */
+#define KEPT_ENTRIES 2 /* the first and the last one (store/apply/chat/messages/cold_select.h) */
 #define FILTER_ENTRIES 128
 
 /* A group of one chat's items goes cold once it has `full` of them, or `least` if the first has waited `wait_days`. */

@@ -1,5 +1,5 @@
 /* The fields that chat and message requests have for end-to-end encryption. The store checks them against the chat
- * (store/apply/chat/epoch.h).
+ * (store/apply/chat/settings/epoch.h).
  *
  * Each function copies the fields to `to` and returns true, or responds with an error and returns false. Call it after
  * filling in the rest of `to`. */

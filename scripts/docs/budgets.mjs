@@ -10,7 +10,7 @@ export const BUDGETS = {
   'docs/clients': 19_550,
   'docs/operations': 44_200,
   'docs/reference': 41_800,
-  'docs/internals': 34_150,
+  'docs/internals': 34_200,
 };
 
 /**

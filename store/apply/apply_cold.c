@@ -3,8 +3,8 @@
 
 #include "mesh/base/num.h"
 #include "mesh/version.h"
-#include "store/apply/chat/cold_jobs.h"
-#include "store/apply/chat/cold_select.h"
+#include "store/apply/chat/messages/cold_jobs.h"
+#include "store/apply/chat/messages/cold_select.h"
 #include "store/apply/cold/cold_block.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/cold_due.h"

@@ -2,7 +2,7 @@
 #include "store/archive/replay.h"
 
 #include "store/apply/slot_rows.h"
-#include "store/kv/kv_files.h"
+#include "store/kv/files/kv_files.h"
 #include "store/kv/kv_rows.h"
 #include "store/replica/transfer.h"
 

@@ -4,7 +4,7 @@
 
 #include "mesh/base/rand.h"
 #include "mesh/msg/owner.h"
-#include "store/apply/chat/cold_select.h"
+#include "store/apply/chat/messages/cold_select.h"
 #include "store/cold/job.h"
 
 #define STORE_COLD_RECALL_MS 20 /* minimum interval between two recalls */

@@ -8,8 +8,8 @@
  *
  * A block must reach a multiple of 128 or another cold block. 16 entries suffice if the next one must stay local, or
  * once the first is 90 days old. A pack must be full, or its first entry 180 days old. The stage leaves out the entries
- * that chat lists read (store/apply/chat/cold_select.h), those that expire within `cold.after_days`, and chats that
- * still owe old entries to a webhook. It writes no segment below `cold.segment_min_kib`. */
+ * that chat lists read (store/apply/chat/messages/cold_select.h), those that expire within `cold.after_days`, and chats
+ * that still owe old entries to a webhook. It writes no segment below `cold.segment_min_kib`. */
 #ifndef STORE_COLD_OFFLOAD_H
 #define STORE_COLD_OFFLOAD_H
 

@@ -1,10 +1,10 @@
 /* Finds the ranges of a slot's entries that are worth a block, and of its search filters that are worth a pack.
- * The rules on which correctness depends are in store/apply/chat/cold_select.h; this module adds those about age, size,
- * retention and webhooks. */
+ * The rules on which correctness depends are in store/apply/chat/messages/cold_select.h; this module adds those about
+ * age, size, retention and webhooks. */
 #ifndef STORE_COLD_RANGE_H
 #define STORE_COLD_RANGE_H
 
-#include "store/apply/chat/cold_select.h"
+#include "store/apply/chat/messages/cold_select.h"
 #include "store/cold/visit.h"
 
 /* The daily pass waits for a full block, which ends where a block of the search index does. STORE_COLD_RANGE_MIN

@@ -9,7 +9,7 @@
 #define STORE_DISK_HEALTH_H
 
 #include "mesh/base/clock.h"
-#include "store/kv/kv_progress.h"
+#include "store/kv/leveldb/kv_progress.h"
 
 #define STORE_DISK_STALLED_MS 2000
 #define STORE_DISK_SLOW_READ_US 250000

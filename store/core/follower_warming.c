@@ -7,7 +7,7 @@
 #include "mesh/base/alloc.h"
 #include "mesh/base/num.h"
 #include "store/core/core_state.h"
-#include "store/kv/kv_warm.h"
+#include "store/kv/leveldb/kv_warm.h"
 
 typedef struct entry {
     store_warming_task task; /* first, so that a pointer to it is a pointer to the entry */

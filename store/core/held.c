@@ -15,7 +15,7 @@
 #include "mesh/base/table.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
-#include "store/kv/kv_warm.h"
+#include "store/kv/leveldb/kv_warm.h"
 
 #define QUEUE_NAME_SIZE (MESH_QID_MAX + 2)
 

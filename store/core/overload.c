@@ -7,7 +7,7 @@
 #include "mesh/fairness/tenant_usage.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
-#include "store/kv/kv_warm.h"
+#include "store/kv/leveldb/kv_warm.h"
 #include "store/outbox/outbox_tenants.h"
 
 #define ITEMS_AVERAGED 32

@@ -5,7 +5,7 @@
 
 #include "mesh/base/alloc.h"
 #include "mesh/base/table.h"
-#include "store/kv/kv_warm.h"
+#include "store/kv/leveldb/kv_warm.h"
 
 _Static_assert(2 * (STORE_PRIORITIES - STORE_PRIORITY_ESSENTIAL) <= STORE_KV_JOB_PRIORITIES,
                "each priority has first rounds and later ones");

@@ -1,4 +1,5 @@
-/* Runs the rounds of a prediction (store/apply/predict/prediction.h) on the warming threads (store/kv/kv_warm.h).
+/* Runs the rounds of a prediction (store/apply/predict/prediction.h) on the warming threads
+ * (store/kv/leveldb/kv_warm.h).
  *
  * A task is the warming of one request or one log entry. Its owner starts each round, and is called back when that
  * round's jobs have finished:

@@ -1,5 +1,6 @@
 /* Reads the time in a client_msg_id. Danger: the result affects how log entries are applied. To change which IDs have a
- * time, follow rule 6 in proto/README.md. Stored filters (store/kv/kv_table_filter.h) will still need today's results.
+ * time, follow rule 6 in proto/README.md. Stored filters (store/kv/files/kv_table_filter.h) will still need today's
+ * results.
  */
 #ifndef STORE_ID_TIME_H
 #define STORE_ID_TIME_H

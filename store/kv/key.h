@@ -101,7 +101,8 @@ void store_key_deleted(store_key *key, mesh_slot slot, const char *chat, const c
 void store_key_invites(store_key *key, mesh_slot slot, const char *chat);
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_user_ban(store_key *key, mesh_slot slot, const char *user);
-/* Keys for group presence (store/apply/chat/group_presence.h). Peers are members who see each other's presence. */
+/* Keys for group presence (store/apply/chat/members/group_presence.h). Peers are members who see each other's presence.
+ */
 void store_key_group_peers(store_key *key, mesh_slot slot, const char *chat); /* the group's list of peers */
 /* Builds the key of the user's copy of the group's list of peers. */
 void store_key_user_peers(store_key *key, mesh_slot slot, const char *user, const char *chat);

@@ -20,7 +20,7 @@
  * receiver writes them to an incoming database next to its live one, and a switch then replaces the live database. See
  * store_kv_view, store_kv_incoming and store_kv_switch below.
  *
- * store/kv/kv*.c implement this interface and are the only code that uses LevelDB. tests/simulator/kv_mem.c implements
+ * The subfolders implement this interface and are the only code that uses LevelDB. tests/simulator/kv_mem.c implements
  * it on a simulated disk. The implementation is selected at link time. */
 #ifndef STORE_KV_H
 #define STORE_KV_H
@@ -65,18 +65,18 @@ typedef struct store_kv_options {
     /* The memtable of a large database may grow to this size, in steps of write_buffer; 0 if it may not grow. */
     uint64_t write_buffer_max;
     uint64_t block_cache; /* size of LevelDB's block cache, in bytes */
-    int max_open_files;   /* 0 derives the limit from `memory` (store/kv/kv_disk.h) */
+    int max_open_files;   /* 0 derives the limit from `memory` (store/kv/leveldb/kv_disk.h) */
     uint64_t memory;      /* the database's share of the machine's memory, in bytes */
     /* A power of two that lowers the limits of the key filter, the row cache and the spare buffers; or 0. */
     uint64_t cache_bytes_max;
-    unsigned read_threads;   /* threads that warm rows (store/kv/kv_warm.h) */
+    unsigned read_threads;   /* threads that warm rows (store/kv/leveldb/kv_warm.h) */
     uint64_t purge_rate_max; /* maximum bytes per second that store_kv_purge rewrites; 0 for no limit */
     /* If NULL, store_kv_open rejects damaged Raft log files. Otherwise store_kv_open reports the damage in *log_damage
      * and loads only the last unbroken sequence of intact entries. If damage was found, the caller must delete the
      * whole log before it appends an entry. */
     store_kv_log_damage *log_damage;
-    /* The caller only reads, so the directory may be on read-only storage (store/kv/kv_overlay.h). The open then does
-     * not repair split keys (store/kv/kv_split_keys.c). */
+    /* The caller only reads, so the directory may be on read-only storage (store/kv/files/kv_overlay.h). The open then
+     * does not repair split keys (store/kv/leveldb/kv_split_keys.c). */
     bool read_only;
 } store_kv_options;
 

@@ -1,4 +1,4 @@
-/* The ordered map (a forest of treaps). store/kv/kv.c uses it to buffer rows that are not on disk yet, and the
+/* The ordered map (a forest of treaps). store/kv/leveldb/kv.c uses it to buffer rows that are not on disk yet, and the
  * simulator uses it for whole databases. */
 #include "store/kv/omap.h"
 

@@ -11,7 +11,7 @@
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/chat/message_retention.h"
-#include "store/apply/chat/redelivery.h"
+#include "store/apply/chat/messages/redelivery.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/retention_rules.h"
@@ -159,8 +159,8 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
     }
     if (!row->redelivered && store_redelivery_is_enabled(f->e->fsm)) {
         /* This chat predates the current rules for sending edits, deletions and expiries to other shards, so it must
-         * resend them once (store/apply/chat/redelivery.h). Return true so that the scan issues an Expire message,
-         * which runs one step of that work. */
+         * resend them once (store/apply/chat/messages/redelivery.h). Return true so that the scan issues an Expire
+         * message, which runs one step of that work. */
         f->first = row->redelivery_seq;
         return true;
     }

@@ -16,11 +16,11 @@
 #include "mesh/base/rand.h"
 #include "mesh/os/file.h"
 #include "store/core/lost_tail.h"
+#include "store/kv/files/kv_fault.h"
+#include "store/kv/files/kv_files.h"
+#include "store/kv/files/kv_records.h"
 #include "store/kv/kv.h"
-#include "store/kv/kv_fault.h"
-#include "store/kv/kv_files.h"
-#include "store/kv/kv_log.h"
-#include "store/kv/kv_records.h"
+#include "store/kv/log/kv_log.h"
 #include "store/recovery/salvage_check.h"
 
 #define PATH_MAX_HERE 4096

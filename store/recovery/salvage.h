@@ -1,5 +1,5 @@
-/* Salvage: creates a usable copy of a damaged database or of the last surviving replica. store/kv/kv_files.h describes
- * damage at the file level. */
+/* Salvage: creates a usable copy of a damaged database or of the last surviving replica. store/kv/files/kv_files.h
+ * describes damage at the file level. */
 #ifndef STORE_SALVAGE_H
 #define STORE_SALVAGE_H
 

@@ -11,7 +11,7 @@
 #include "mesh/base/num.h"
 #include "mesh/text/ulid.h"
 #include "mesh/version.h"
-#include "store/apply/chat/cold_select.h"
+#include "store/apply/chat/messages/cold_select.h"
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/cold/cold_pack.h"

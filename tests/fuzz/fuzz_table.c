@@ -8,12 +8,12 @@
 #include "command/backup/backup_files.h"
 #include "mesh/base/rand.h"
 #include "mesh/os/file.h"
+#include "store/kv/files/kv_files.h"
+#include "store/kv/files/kv_table_blocks.h"
+#include "store/kv/files/kv_table_filter.h"
 #include "store/kv/key.h"
-#include "store/kv/kv_files.h"
-#include "store/kv/kv_format.h"
-#include "store/kv/kv_leveldb.h"
-#include "store/kv/kv_table_blocks.h"
-#include "store/kv/kv_table_filter.h"
+#include "store/kv/leveldb/kv_format.h"
+#include "store/kv/leveldb/kv_leveldb.h"
 #include "tests/fuzz/fuzz.h"
 
 #define ROWS_MAX 64

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "store/kv/kv_files.h"
-#include "store/kv/kv_records.h"
+#include "store/kv/files/kv_files.h"
+#include "store/kv/files/kv_records.h"
 #include "store/recovery/salvage.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -1,4 +1,4 @@
-// Checks every rule that hides a message against every path that shows one (store/apply/chat/visibility.h).
+// Checks every rule that hides a message against every path that shows one (store/apply/chat/messages/visibility.h).
 //
 // Each rule has a chat of its own, with a pinned message that has a file, and a thread-only reply to it. Both contain
 // SECRET. Push notifications and webhook events are held back until the rule has taken effect. The rule "nothing"

@@ -7,7 +7,7 @@ import { Reader } from './protobuf.mjs';
 const FOOTER_BYTES = 48;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 const FILTER_KEY = 'filter.leveldb.BuiltinBloomFilter2';
-const V2_MARK = 64; // store/kv/kv_table_filter.c
+const V2_MARK = 64; // store/kv/files/kv_table_filter.c
 
 /**
  * The footer locates the block that locates the filter block. That has the filters, the offset of each (u32le), the

@@ -2,7 +2,7 @@
  * files independently of our changes to LevelDB, and always writes format 1. */
 #include <stdlib.h>
 
-#include "store/kv/kv_leveldb.h"
+#include "store/kv/leveldb/kv_leveldb.h"
 
 /* ---- LevelDB's internals, which the shared library does not export ---- */
 

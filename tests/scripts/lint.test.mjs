@@ -189,7 +189,7 @@ const checks = [
   },
   {
     name: 'the check of forbidden calls',
-    targets: [...inEach(productFolders, 'planted_snapshot.c'), 'store/kv/kv_open.c'],
+    targets: [...inEach(productFolders, 'planted_snapshot.c'), 'store/kv/leveldb/kv_open.c'],
     bug: () => '#define PLANTED leveldb_create_snapshot(NULL)\n',
     report: '^FILE: must not use leveldb_create_snapshot\\. A snapshot can split a key',
     step: 'layout',
@@ -203,7 +203,7 @@ const checks = [
   },
   {
     name: 'the check of confined calls',
-    targets: inEach(['store/kv'], 'kv_planted_write.c'),
+    targets: inEach(['store/kv/leveldb'], 'kv_planted_write.c'),
     bug: () => '#define PLANTED leveldb_write(NULL, NULL, NULL, NULL)\n',
     report: '^FILE: must not use leveldb_write\\. After a failed write',
     step: 'layout',

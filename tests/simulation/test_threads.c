@@ -4,7 +4,7 @@
 
 #include "mesh/base/num.h"
 #include "mesh/version.h"
-#include "store/apply/chat/followers.h"
+#include "store/apply/chat/messages/followers.h"
 #include "store/apply/common/search_index.h"
 #include "store/apply/user/followed.h"
 #include "store/core/core_state.h"

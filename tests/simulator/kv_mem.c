@@ -11,10 +11,10 @@
 #include "mesh/base/alloc.h"
 #include "mesh/base/num.h"
 #include "store/kv/kv_batch.h"
-#include "store/kv/kv_log_key.h"
-#include "store/kv/kv_plan.h"
 #include "store/kv/kv_rows.h"
+#include "store/kv/log/kv_log_key.h"
 #include "store/kv/omap.h"
+#include "store/kv/replace/kv_plan.h"
 #include "store/kv/tables.h"
 
 #define FREE_BYTES (1ull << 40)

@@ -11,8 +11,8 @@
 #define TESTS_KV_MEM_H
 
 #include "mesh/base/rand.h"
-#include "store/kv/kv_progress.h"
-#include "store/kv/kv_warm.h"
+#include "store/kv/leveldb/kv_progress.h"
+#include "store/kv/leveldb/kv_warm.h"
 
 typedef struct sim_disk sim_disk;
 

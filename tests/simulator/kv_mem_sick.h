@@ -1,4 +1,4 @@
-/* The delays of a sick disk, and the implementation of store/kv/kv_progress.h. Included only by kv_mem.c. */
+/* The delays of a sick disk, and the implementation of store/kv/leveldb/kv_progress.h. Included only by kv_mem.c. */
 #ifndef TESTS_KV_MEM_SICK_H
 #define TESTS_KV_MEM_SICK_H
 

@@ -1,4 +1,5 @@
-/* The page cache of the in-memory database, and its implementation of store/kv/kv_warm.h. Included only by kv_mem.c.
+/* The page cache of the in-memory database, and its implementation of store/kv/leveldb/kv_warm.h. Included only by
+ * kv_mem.c.
  *
  * A row is cached if it was read or written since the last eviction. Unlike on a real disk, reading a row does not
  * cache its neighbors, so a prediction must name every row. */
@@ -174,7 +175,7 @@ static void stop_threads(store_kv *kv)
     store_kv_job_destroy_all(&kv->finished);
 }
 
-/* ---- store/kv/kv_warm.h ---- */
+/* ---- store/kv/leveldb/kv_warm.h ---- */
 
 bool store_kv_is_disk_bound(const store_kv *kv)
 {

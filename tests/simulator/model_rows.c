@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "mesh/version.h"
-#include "store/apply/chat/cleaned_reactions.h"
-#include "store/apply/chat/reactions.h"
+#include "store/apply/chat/messages/cleaned_reactions.h"
+#include "store/apply/chat/messages/reactions.h"
 #include "store/apply/common/entry.h"
 #include "store/core/core_state.h"
 #include "tests/simulator/impl.h"

@@ -5,7 +5,7 @@
 #include "mesh/version.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
-#include "store/apply/chat/followers.h"
+#include "store/apply/chat/messages/followers.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 

@@ -1,4 +1,4 @@
-/* Handles chat_clear. store/apply/chat/visibility.h describes the bound that it raises. */
+/* Handles chat_clear. store/apply/chat/messages/visibility.h describes the bound that it raises. */
 #ifndef STORE_APPLY_CLEAR_H
 #define STORE_APPLY_CLEAR_H
 

@@ -1,17 +1,17 @@
 /* Creates direct chats, groups and channels. */
 #include "store/apply/chat/apply_create.h"
-#include "store/apply/chat/authors.h"
 #include "store/apply/chat/delete_chat.h"
+#include "store/apply/chat/settings/authors.h"
 
 #include <string.h>
 
 #include "store/apply/channel/roster.h"
-#include "store/apply/chat/app_members.h"
 #include "store/apply/chat/direct_chat.h"
-#include "store/apply/chat/encrypted_size.h"
-#include "store/apply/chat/epoch.h"
+#include "store/apply/chat/members/app_members.h"
+#include "store/apply/chat/messages/redelivery.h"
 #include "store/apply/chat/recreate.h"
-#include "store/apply/chat/redelivery.h"
+#include "store/apply/chat/settings/encrypted_size.h"
+#include "store/apply/chat/settings/epoch.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/tenant_index.h"

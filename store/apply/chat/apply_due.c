@@ -3,7 +3,7 @@
 
 #include "mesh/msg/stream_entry.h"
 #include "store/apply/chat/apply_change.h"
-#include "store/apply/chat/disappear.h"
+#include "store/apply/chat/messages/disappear.h"
 #include "store/apply/chat/stream.h"
 #include "store/apply/common/due_index.h"
 #include "store/apply/common/entry.h"

@@ -8,10 +8,10 @@
 #include "mesh/version.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
-#include "store/apply/chat/epoch.h"
-#include "store/apply/chat/listing.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/receipts_chat.h"
+#include "store/apply/chat/settings/epoch.h"
+#include "store/apply/chat/settings/listing.h"
 #include "store/apply/model/permissions.h"
 
 #define SLOW_S_MAX 86400

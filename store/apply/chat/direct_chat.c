@@ -6,10 +6,10 @@
 #include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/roster.h"
-#include "store/apply/chat/epoch.h"
-#include "store/apply/chat/followers.h"
 #include "store/apply/chat/message_retention.h"
+#include "store/apply/chat/messages/followers.h"
 #include "store/apply/chat/receipts_chat.h"
+#include "store/apply/chat/settings/epoch.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/user/chat_quota.h"
 

@@ -7,10 +7,10 @@
 #include "mesh/base/num.h"
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/channel/notices.h"
-#include "store/apply/chat/cold_jobs.h"
-#include "store/apply/chat/followers.h"
+#include "store/apply/chat/messages/cold_jobs.h"
+#include "store/apply/chat/messages/followers.h"
+#include "store/apply/chat/messages/redelivery.h"
 #include "store/apply/chat/receipts_chat.h"
-#include "store/apply/chat/redelivery.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
@@ -123,7 +123,8 @@ static void drop_thread_row(store_fsm *fsm, const store_chat *chat, const Mesh__
 static void drop_entry(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry, size_t bytes)
 {
     store_key key;
-    if (entry->seq != chat->picture_seq) { /* the current avatar is kept; see store/apply/chat/group_avatar.h */
+    if (entry->seq !=
+        chat->picture_seq) { /* the current avatar is kept; see store/apply/chat/settings/group_avatar.h */
         store_key_entry(&key, chat->slot, chat->id, entry->seq);
         drop_row(fsm, &key, bytes);
     }

@@ -19,7 +19,7 @@
  * - Webhooks that have not received them never will, unless they subscribe to `versions`.
  *
  * Two entries are kept after they expire. A chat's last entry defines the chat's head, so it only loses its text. The
- * entry that set a group's avatar is kept with its file (store/apply/chat/group_avatar.h).
+ * entry that set a group's avatar is kept with its file (store/apply/chat/settings/group_avatar.h).
  *
  * Inbox rows reference chat entries. The rows expire according to the shortest retention period among the inbox's chats
  * (store/apply/user/inbox_retention.h). The inbox loses its oldest rows, and a device that had not received those rows
@@ -27,10 +27,10 @@
  *
  * If the chat is on another shard, the inbox row references a local copy of the entry (store/apply/common/copy.h). The
  * copy is deleted with the last inbox row that references it. If the original expires first, the chat's shard notifies
- * the copy's shard, which removes the text from the copy (store/apply/chat/redelivery.h). Copies in the older format
- * (store/apply/user/inbox_legacy.h) expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows.
+ * the copy's shard, which removes the text from the copy (store/apply/chat/messages/redelivery.h). Copies in the older
+ * format (store/apply/user/inbox_legacy.h) expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows.
  *
- * Expiry stops at a cold block, and continues once the leader has recalled it (store/apply/chat/cold_jobs.h).
+ * Expiry stops at a cold block, and continues once the leader has recalled it (store/apply/chat/messages/cold_jobs.h).
  *
  * Age is measured from when an entry was stored, not from the timestamp of an imported message. */
 #ifndef STORE_MESSAGE_RETENTION_H

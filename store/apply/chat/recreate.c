@@ -7,7 +7,7 @@
 #include "mesh/version.h"
 #include "store/apply/channel/notice_queue.h"
 #include "store/apply/chat/delete_chat.h"
-#include "store/apply/chat/epoch.h"
+#include "store/apply/chat/settings/epoch.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/tenant_rows.h"

@@ -19,7 +19,7 @@
 
 /* Danger: these values are stored on disk. */
 #define STORE_TENANT_INDEX_CHATS 'c'
-#define STORE_TENANT_INDEX_LISTED 'l' /* see store/apply/chat/listing.h */
+#define STORE_TENANT_INDEX_LISTED 'l' /* see store/apply/chat/settings/listing.h */
 #define STORE_TENANT_INDEX_USERS 'u'
 
 #define STORE_TENANT_INDEX_FILL_ROWS 256 /* per TenantIndexFill */

@@ -52,7 +52,7 @@ typedef struct store_member {
     Mesh__Role role; /* ROLE_NONE after removal */
     uint64_t read_seq, read_count;
     uint64_t delivered_seq; /* one of the member's devices has received or read all entries up to this seq */
-    uint64_t cleared_seq;   /* see store/apply/chat/visibility.h */
+    uint64_t cleared_seq;   /* see store/apply/chat/messages/visibility.h */
     uint64_t hide;          /* increasing counter; odd while the member hides read receipts */
     /* Blocking and message requests; see store/apply/user/blocks.h. */
     uint32_t block;           /* increasing counter; odd while the member blocks the peer of this direct chat */
@@ -68,9 +68,9 @@ typedef struct store_member {
     /* True for a channel subscriber. The record is temporary and has no member row
      * (store/apply/channel/subscriber.h). */
     bool subscriber;
-    bool reader;        /* counted in store_chat.readers */
-    bool admin;         /* a temporary record for admin access; see store/apply/model/admin.h */
-    bool imported;      /* imported history names the user outside of any span (store/apply/chat/import_author.h) */
+    bool reader;   /* counted in store_chat.readers */
+    bool admin;    /* a temporary record for admin access; see store/apply/model/admin.h */
+    bool imported; /* imported history names the user outside of any span (store/apply/chat/members/import_author.h) */
     uint64_t posted_ms; /* time of the member's last message in slow mode */
     /* Number of membership periods. It is 0 for a user who blocked the other user before their direct chat was created.
      * Such a user was never a member, and the record exists to store the block. */
@@ -100,7 +100,7 @@ typedef struct store_chat {
     Mesh__ChatKind kind;
     Mesh__HistoryRule history;
     char *name, *creator;
-    /* See store/apply/chat/authors.h. NULL if the author is unknown. */
+    /* See store/apply/chat/settings/authors.h. NULL if the author is unknown. */
     char *authors[STORE_CHAT_DETAILS];
     char *metadata;        /* JSON text; NULL if there is none */
     uint64_t metadata_seq; /* the latest entry that changed only the metadata */
@@ -127,9 +127,9 @@ typedef struct store_chat {
     bool purged;            /* the rows of the deleted chat are gone */
     uint64_t purge_steps;
     uint64_t deleted_seq; /* see store/apply/chat/recreate.h */
-    uint64_t epoch;       /* 0 unless the chat is end-to-end encrypted; see store/apply/chat/epoch.h */
+    uint64_t epoch;       /* 0 unless the chat is end-to-end encrypted; see store/apply/chat/settings/epoch.h */
     /* A chat created below feature level 8 is scanned once, to send other shards the edits, deletions and expiries that
-     * they missed (store/apply/chat/redelivery.h). True if that scan is finished or not needed. */
+     * they missed (store/apply/chat/messages/redelivery.h). True if that scan is finished or not needed. */
     bool redelivered;
     uint64_t redelivery_seq; /* the seq at which the redelivery scan continues */
     /* Cold storage; see ChatRow in proto/store.proto. */
@@ -142,7 +142,7 @@ typedef struct store_chat {
     /* Further rules; see ChatRules in proto/client.proto. 0 selects the default. */
     Mesh__Access join_access, read_access;
     Mesh__Switch grow, list_subscribers;
-    bool listed;    /* see store/apply/chat/listing.h */
+    bool listed;    /* see store/apply/chat/settings/listing.h */
     uint32_t locks; /* a set of mesh_lock */
     uint32_t slow_s;
     uint32_t disappear_s; /* lifetime of new messages; 0 if they do not disappear */
@@ -152,7 +152,8 @@ typedef struct store_chat {
     uint64_t bans_current_until_ms; /* no stored ban ends before this time; 0 if unknown. Only cached, not stored. */
     /* Rate limiter for a channel's posts, as a Unix time in microseconds. Each post advances this time by 1/N seconds,
      * where N is the setting `store.channel_posts`. The leader rejects posts while this time is a second or more in the
-     * future. The value is not stored and never affects how a log entry is applied (store/apply/chat/post_limits.h). */
+     * future. The value is not stored and never affects how a log entry is applied
+     * (store/apply/chat/members/post_limits.h). */
     uint64_t posts_due_us;
     /* Seq and author of the last message (last_by is NULL if the author is not a member). Loading a chat initializes
      * both from its last entry, even if that entry is not a message. The next message updates them. */

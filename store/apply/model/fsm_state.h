@@ -172,12 +172,12 @@ typedef struct store_fsm_entry {
     struct store_erase_job *erasing;                /* pending erasure steps; store/apply/user/erase.h */
     struct store_message_retention_job *expiring;   /* pending expiry; store/apply/chat/message_retention.h */
     struct store_due_added *due_added;              /* new timers; store/apply/common/due_index.h */
-    size_t due_bytes;                               /* usage of STORE_DISAPPEAR_BYTES; store/apply/chat/disappear.h */
-    struct store_cold_op *cold_ops;                 /* offloads and recalls; store/apply/apply_cold.h */
-    struct store_search_block *search_blocks;       /* blocks to index; store/apply/common/search_index.h */
-    struct store_followed_added *followed;          /* newly followed threads; store/apply/user/followed.c */
-    struct store_row_repaired *repaired;            /* replaced messages; store/apply/row_repair.h */
-    bool cold_job_added;                            /* a job has started to wait for a recall */
+    size_t due_bytes;               /* usage of STORE_DISAPPEAR_BYTES; store/apply/chat/messages/disappear.h */
+    struct store_cold_op *cold_ops; /* offloads and recalls; store/apply/apply_cold.h */
+    struct store_search_block *search_blocks; /* blocks to index; store/apply/common/search_index.h */
+    struct store_followed_added *followed;    /* newly followed threads; store/apply/user/followed.c */
+    struct store_row_repaired *repaired;      /* replaced messages; store/apply/row_repair.h */
+    bool cold_job_added;                      /* a job has started to wait for a recall */
     /* This log entry's usage of the limits STORE_NOTICE_WORK and STORE_NOTICE_BYTES (store/apply/common/notice.h). */
     size_t notice_work, notice_bytes;
     size_t totals_budget;  /* number of chats that this log entry may still add to stored unread totals */

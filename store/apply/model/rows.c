@@ -13,7 +13,7 @@
 #include "mesh/base/prefetch.h"
 #include "mesh/base/table.h"
 #include "mesh/wire/wire.h"
-#include "store/kv/kv_warm.h"
+#include "store/kv/leveldb/kv_warm.h"
 
 /* Most rows are cached for only one log entry. Small row structs are therefore reused, which saves two allocations per
  * row. */

@@ -121,7 +121,7 @@ typedef struct store_erasing {
     store_erase_phase phase;
     uint32_t chats, unfinished_chats; /* number of chats asked to erase the user, and how many have not finished */
     char after[MESH_QID_MAX + 1];     /* ID of the last contact or chat that the erasure has processed */
-    bool guests_inherit_last;         /* the policy at the start; see store/apply/chat/succession.h */
+    bool guests_inherit_last;         /* the policy at the start; see store/apply/chat/members/succession.h */
 } store_erasing;
 
 typedef struct store_user {

@@ -1,10 +1,10 @@
-/* Remembers which probes (store/kv/kv_job.h) have recently run, so that their rows count as being in memory. The set
- * may forget a probe early, which only makes it run again. */
+/* Remembers which probes (store/kv/leveldb/kv_job.h) have recently run, so that their rows count as being in memory.
+ * The set may forget a probe early, which only makes it run again. */
 #ifndef STORE_WARM_SET_H
 #define STORE_WARM_SET_H
 
 #include "mesh/base/id.h"
-#include "store/kv/kv_job.h"
+#include "store/kv/leveldb/kv_job.h"
 
 typedef struct store_warm_set store_warm_set;
 

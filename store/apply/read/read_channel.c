@@ -20,7 +20,7 @@
 #include "mesh/base/num.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
-#include "store/apply/chat/reactions.h"
+#include "store/apply/chat/messages/reactions.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"

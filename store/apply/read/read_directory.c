@@ -15,7 +15,7 @@
 #include "store/apply/common/webhook_versions.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/account.h"
-#include "store/kv/kv_warm.h"
+#include "store/kv/leveldb/kv_warm.h"
 
 #define TABLES_MAX 6
 #define MEMBERS_PER_VISIT 16 /* adjacent member rows that cost as much as visiting one chat */

@@ -1,5 +1,5 @@
-/* Serves history: a page of the chat entries that the user may see (store/apply/chat/visibility.h), in ascending order.
- * Only an export and `with_hidden` include the entries that the user has cleared.
+/* Serves history: a page of the chat entries that the user may see (store/apply/chat/messages/visibility.h), in
+ * ascending order. Only an export and `with_hidden` include the entries that the user has cleared.
  *
  * A limit of UINT32_MAX marks an export (edge/api/export_walk.h). An export page has as many entries as fit. In an
  * export, another user's change to one of this user's messages, such as a reaction, gets a quote. The quote has only
@@ -15,9 +15,9 @@
 #include "mesh/msg/stream_entry.h"
 #include "store/apply/channel/privacy.h"
 #include "store/apply/channel/subscriber.h"
-#include "store/apply/chat/cleaned_reactions.h"
-#include "store/apply/chat/reactions.h"
-#include "store/apply/chat/visibility.h"
+#include "store/apply/chat/messages/cleaned_reactions.h"
+#include "store/apply/chat/messages/reactions.h"
+#include "store/apply/chat/messages/visibility.h"
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/block_users.h"
 #include "store/apply/common/entry.h"

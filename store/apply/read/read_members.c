@@ -6,7 +6,7 @@
 #include "store/apply/channel/privacy.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
-#include "store/apply/chat/read_count.h"
+#include "store/apply/chat/messages/read_count.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/names.h"

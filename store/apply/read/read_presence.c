@@ -48,8 +48,8 @@ static mesh_err relate(store_fsm *fsm, mesh_arena *arena, const store_user *user
 
 #define SHARED_GROUPS_MAX 8 /* groups examined per watcher */
 
-/* Sets r->peer if the user and the watcher share a small group (store/apply/chat/group_presence.h). A group that is
- * a pending message request for the user does not count. */
+/* Sets r->peer if the user and the watcher share a small group (store/apply/chat/members/group_presence.h). A group
+ * that is a pending message request for the user does not count. */
 static mesh_err find_shared_group(store_fsm *fsm, mesh_arena *arena, const store_user *user, const char *watcher,
                                   relation *r)
 {

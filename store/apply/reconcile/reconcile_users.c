@@ -1,7 +1,7 @@
 /* Selects and corrects the rows of users that refer to a recovered shard. */
 #include "store/apply/reconcile/reconcile_users.h"
 
-#include "store/apply/chat/group_presence.h"
+#include "store/apply/chat/members/group_presence.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"

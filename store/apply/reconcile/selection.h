@@ -2,7 +2,7 @@
 #ifndef STORE_SELECTION_H
 #define STORE_SELECTION_H
 
-#include "store/apply/chat/followers.h"
+#include "store/apply/chat/messages/followers.h"
 #include "store/apply/model/fsm_state.h"
 
 #define STORE_SELECTION_FULL 500 /* a step reads no further row once it has this many items */

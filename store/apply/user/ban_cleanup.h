@@ -11,7 +11,7 @@
  * of clean-ups can overlap.
  *
  * The entries of removed reactions keep their text, because a device that was offline must apply both the addition and
- * the removal. From level 16 on, `history` omits it (store/apply/chat/cleaned_reactions.h).
+ * the removal. From level 16 on, `history` omits it (store/apply/chat/messages/cleaned_reactions.h).
  *
  * A step can be late by any time. It therefore deletes only what was written up to BanCleanup.until_ms.
  *

@@ -200,8 +200,8 @@ static void notify_name(store_fsm *fsm, const store_user *user, const char *chat
     }
 }
 
-/* Makes up for any change of the user's keys that the chat has missed (store/apply/chat/epoch.h). Unlike a name, this
- * notice has no substitute, so it is never skipped. */
+/* Makes up for any change of the user's keys that the chat has missed (store/apply/chat/settings/epoch.h). Unlike a
+ * name, this notice has no substitute, so it is never skipped. */
 static void notify_keys(store_fsm *fsm, const store_user *user, char *chat)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;

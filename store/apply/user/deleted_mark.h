@@ -3,7 +3,7 @@
  * A token from the backend reactivates the account, so its deletion removes no membership. `deleted_version` in the
  * user's row counts the changes of the mark, and is odd while the account is deleted. Notices copy it to the user's
  * member rows, like the guest mark (store/apply/user/guest_mark.h). Each chat then replaces a marked owner
- * (store/apply/chat/succession.h). A reactivation does not return the ownership. */
+ * (store/apply/chat/members/succession.h). A reactivation does not return the ownership. */
 #ifndef STORE_DELETED_MARK_H
 #define STORE_DELETED_MARK_H
 

@@ -4,7 +4,7 @@
  * The Permit request asks whether a watcher W may see the presence of a target user T. The rules are:
  * - By default, W sees T if T knows W: T has W as a contact, or has written to W in their direct chat. It is not enough
  *   that W writes to T, or that T reacts to W's messages or accepts W's message request. With the tenant policy
- *   `group_presence`, sharing a small group also counts (store/apply/chat/group_presence.h).
+ *   `group_presence`, sharing a small group also counts (store/apply/chat/members/group_presence.h).
  * - T can restrict `online` and `last seen` separately to users that T knows, to contacts or to no one, and can list
  *   exceptions.
  * - If either user blocks the other, neither sees anything.

@@ -27,7 +27,8 @@ void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sw
 /* Like store_receipts_scan, for a new name or setting. An iterator misses a chat that the user has joined in the same
  * log entry, and that chat has received the previous value. The scan is then repeated in a later entry. */
 void store_receipts_scan_changed(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
-/* Call when the user's key directory has changed. Outdates the epochs of the user's chats (store/apply/chat/epoch.h).
+/* Call when the user's key directory has changed. Outdates the epochs of the user's chats
+ * (store/apply/chat/settings/epoch.h).
  */
 void store_receipts_scan_keys_changed(store_fsm *fsm, store_user *user);
 

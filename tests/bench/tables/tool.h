@@ -2,7 +2,7 @@
 #ifndef TABLES_TOOL_H
 #define TABLES_TOOL_H
 
-#include "store/kv/kv_leveldb.h"
+#include "store/kv/leveldb/kv_leveldb.h"
 
 /* Prints the error and exits, unless it is NULL. */
 void tables_tool_check(const char *error);

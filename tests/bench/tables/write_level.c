@@ -25,7 +25,7 @@ typedef struct owner { /* one copy of a user's or chat's rows in one table */
 static int level;
 static mesh_hash_key hash_key;
 
-/* Takes the place of the function in store/kv/kv_overrides.c. The rows are written in order, so the tables of
+/* Takes the place of the function in store/kv/leveldb/kv_overrides.c. The rows are written in order, so the tables of
  * successive memtables do not overlap, and need no compaction. */
 __attribute__((used)) int level_of_new_table(void *version, const void *smallest,
                                              const void *largest) __asm__(PICK_LEVEL);

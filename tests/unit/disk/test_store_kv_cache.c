@@ -1,7 +1,7 @@
 /* Tests the cache of state feed rows: it must never return an outdated row, and it must spare receipts a LevelDB read.
  */
 #include "mesh/base/rand.h"
-#include "store/kv/kv_leveldb.h"
+#include "store/kv/leveldb/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_steps.h"
 
 static store_kv *open_with_cache(const char *name, size_t rows)

@@ -4,8 +4,8 @@
 
 #include "mesh/base/num.h"
 #include "mesh/base/rand.h"
-#include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_rows.h"
+#include "store/kv/leveldb/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_steps.h"
 #include "tests/fixtures/shell.h"
 
@@ -44,7 +44,7 @@ TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
 }
 
 /* Reads must not trigger a compaction. By default, LevelDB merges two small overlapping tables after 100 reads that
- * consult both; store/kv/kv_overrides.c disables that. */
+ * consult both; store/kv/leveldb/kv_overrides.c disables that. */
 TEST(reads_of_missing_keys_start_no_compaction)
 {
     const char *path = kv_steps_dir_named("missing_keys");

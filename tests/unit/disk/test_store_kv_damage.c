@@ -1,7 +1,7 @@
 /* Tests corrupt LevelDB databases: flipped bits, missing files, unreadable rows and quarantine. */
 #include "mesh/base/clock.h"
 #include "mesh/os/file.h"
-#include "store/kv/kv_files.h"
+#include "store/kv/files/kv_files.h"
 #include "tests/fixtures/disk/kv.h"
 #include "tests/fixtures/disk/kv_steps.h"
 #include "tests/fixtures/test.h"

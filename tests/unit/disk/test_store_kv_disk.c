@@ -7,9 +7,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "store/kv/kv_disk.h"
-#include "store/kv/kv_read.h"
-#include "store/kv/kv_warm.h"
+#include "store/kv/files/kv_read.h"
+#include "store/kv/leveldb/kv_disk.h"
+#include "store/kv/leveldb/kv_warm.h"
 #include "tests/fixtures/files.h"
 
 #define KIB 1024

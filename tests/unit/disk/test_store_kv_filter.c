@@ -1,6 +1,6 @@
 /* Tests the filter of absent keys: it must never hide a row, and it must spare a busy chat most LevelDB lookups. */
 #include "mesh/base/rand.h"
-#include "store/kv/kv_leveldb.h"
+#include "store/kv/leveldb/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_steps.h"
 
 #define NEVER_WRITTEN 1000000

@@ -4,11 +4,11 @@
 #include "mesh/os/file.h"
 #include "mesh/wire/wire_reader.h"
 #include "store.pb-c.h"
+#include "store/kv/files/kv_files.h"
 #include "store/kv/key.h"
-#include "store/kv/kv_files.h"
-#include "store/kv/kv_format.h"
-#include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_rows.h"
+#include "store/kv/leveldb/kv_format.h"
+#include "store/kv/leveldb/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_steps.h"
 
 #define PLENTY UINT64_MAX

@@ -6,7 +6,7 @@
 
 #include "mesh/base/clock.h"
 #include "store/kv/key.h"
-#include "store/kv/kv_leveldb.h"
+#include "store/kv/leveldb/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_log_steps.h"
 #include "tests/fixtures/files.h"
 

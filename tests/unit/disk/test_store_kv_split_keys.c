@@ -1,5 +1,5 @@
-/* LevelDB loses a deletion if the key is split between two files of a level (store/kv/kv_split_keys.c). Tests that
- * views cause no such splits, and that an open repairs those of earlier releases. */
+/* LevelDB loses a deletion if the key is split between two files of a level (store/kv/leveldb/kv_split_keys.c). Tests
+ * that views cause no such splits, and that an open repairs those of earlier releases. */
 #include <fcntl.h>
 #include <glob.h>
 #include <sys/stat.h>

@@ -1,10 +1,10 @@
 /* Tests replacing the live database with an incoming snapshot, including recovery from an interrupted switch. */
 #include "mesh/base/rand.h"
+#include "store/kv/files/kv_files.h"
 #include "store/kv/kv.h"
-#include "store/kv/kv_files.h"
-#include "store/kv/kv_plan.h"
 #include "store/kv/kv_rows.h"
 #include "store/kv/omap.h"
+#include "store/kv/replace/kv_plan.h"
 #include "tests/fixtures/disk/view.h"
 #include "tests/fixtures/fixture.h"
 #include <signal.h>

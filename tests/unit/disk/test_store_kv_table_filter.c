@@ -3,9 +3,9 @@
 
 #include "mesh/os/file.h"
 #include "mesh/text/ulid.h"
+#include "store/kv/files/kv_table_filter.h"
 #include "store/kv/key.h"
-#include "store/kv/kv_leveldb.h"
-#include "store/kv/kv_table_filter.h"
+#include "store/kv/leveldb/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_steps.h"
 
 #define PAST_MS 1700000000000ull

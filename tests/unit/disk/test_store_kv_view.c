@@ -3,9 +3,9 @@
  * database. */
 #include "mesh/base/rand.h"
 #include "store/kv/kv.h"
-#include "store/kv/kv_plan.h"
 #include "store/kv/kv_rows.h"
 #include "store/kv/omap.h"
+#include "store/kv/replace/kv_plan.h"
 #include "tests/fixtures/disk/view.h"
 #include "tests/fixtures/fixture.h"
 #include <errno.h>

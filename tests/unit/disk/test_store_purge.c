@@ -13,7 +13,7 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/core/core_state.h"
 #include "store/core/purge.h"
-#include "store/kv/kv_log.h"
+#include "store/kv/log/kv_log.h"
 #include "store/leader/retention_scan.h"
 #include "tests/fixtures/store/cold_blocks.h"
 

@@ -1,5 +1,6 @@
-// Describes who takes over when an owner leaves. The server chooses, in store/apply/chat/succession.c. A member list
-// shows neither the order of joining nor deleted accounts, so the text names a member only if no other has that rank.
+// Describes who takes over when an owner leaves. The server chooses, in store/apply/chat/members/succession.c. A member
+// list shows neither the order of joining nor deleted accounts, so the text names a member only if no other has that
+// rank.
 import { t } from './texts.js';
 
 /** @typedef {import('../protocol.js').Member} Member */

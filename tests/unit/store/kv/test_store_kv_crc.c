@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "mesh/base/rand.h"
-#include "store/kv/kv_crc.h"
+#include "store/kv/files/kv_crc.h"
 #include "tests/fixtures/test.h"
 
 static uint32_t crc_bit_by_bit(const uint8_t *bytes, size_t n)

@@ -1,5 +1,5 @@
 /* Tests disappearing messages: the timer rule, the due index and the leader's schedule. */
-#include "store/apply/chat/disappear.h"
+#include "store/apply/chat/messages/disappear.h"
 #include "store/apply/fsm.h"
 #include "store/core/core_state.h"
 #include "store/leader/due_schedule.h"

@@ -1,7 +1,7 @@
 /* Tests reactions, pins, group avatars, replies, mentions, forwarding, and the roles and permissions of a group. */
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
-#include "store/apply/chat/reactions.h"
+#include "store/apply/chat/messages/reactions.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
 

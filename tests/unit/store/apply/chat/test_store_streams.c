@@ -1,6 +1,6 @@
 /* Tests the timers and limits of streamed messages. tests/http/streams.test.mjs tests the requests. */
 #include "mesh/msg/content_check.h"
-#include "store/apply/chat/cold_select.h"
+#include "store/apply/chat/messages/cold_select.h"
 #include "store/apply/chat/stream.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"

@@ -2,7 +2,7 @@
 #include "mesh/msg/invite.h"
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/chat/message_retention.h"
-#include "store/apply/chat/reactions.h"
+#include "store/apply/chat/messages/reactions.h"
 #include "store/apply/user/erase.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
