@@ -257,7 +257,7 @@ void parley_set_token(parley *p, const char *token);
  * that event to get exactly-once processing across crashes. It is valid until the next call with p. */
 const char *parley_cursor(parley *p);
 
-const char *parley_version(void); /* library version, such as "0.1.0" */
+const char *parley_version(void); /* library version, as MAJOR.MINOR.PATCH */
 
 #ifdef __cplusplus
 }

@@ -8,7 +8,7 @@
  *
  * The state file has the position (libparley/cursor.h) followed by one record per line. `+NUMBER HEX` saves a
  * message as a packed client.Event, and `-NUMBER` marks its requests as complete. `tenant NAME` precedes the first
- * message. Older versions skip the records that they do not know. */
+ * message. Unknown records are skipped. */
 #ifndef LIBPARLEY_PENDING_H
 #define LIBPARLEY_PENDING_H
 

@@ -303,7 +303,7 @@ void push_response_read(const mesh_http_reply *reply, const push_response_contex
             break;
         }
         /* APNs reports when the device token became invalid. If the device has registered again since then, keep the
-         * registration for now. A retry would get the same response. */
+         * registration. A retry would get the same response. */
         if (body.timestamp != 0 && context->registered_ms > body.timestamp) {
             count_refusal(context, response);
         } else {

@@ -184,8 +184,7 @@ mesh_fault store_validate_content_chat_edit_more(const Mesh__Msg *msg)
 
 mesh_fault store_validate_content_chat_edit(const Mesh__Msg *msg)
 {
-    /* Older nodes do not know the operations numbered EDIT_ROLE and above. These need the newer message type
-     * chat_edit_more, which an older node drops as a whole. */
+    /* The operations numbered EDIT_ROLE and above need the message type chat_edit_more. */
     return msg->chat_edit->op >= MESH__EDIT_OP__EDIT_ROLE ? FAULT_INVALID : store_validate_content_chat_edit_more(msg);
 }
 

@@ -125,8 +125,8 @@ static void apply_to_message(const model *m, const sim_client *c, local *l, cons
     case CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED:
         l->fetch_text = change->off;
         l->view.text = change->body;
-        l->view.metadata =
-            change->ends_stream ? l->view.metadata : sim_model_metadata(change->metadata); /* as in 1.0.0 */
+        /* A client may ignore the metadata of a stream's end. */
+        l->view.metadata = change->ends_stream ? l->view.metadata : sim_model_metadata(change->metadata);
         l->view.stream = change->stream;
         l->view.unlisted = change->ends_stream ? l->view.unlisted : sim_model_unlisted(change);
         l->view.edited = change->edited_ms != 0;

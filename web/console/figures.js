@@ -24,7 +24,7 @@ export function verdictOf({ nodes, shards, problems }) {
 }
 
 /**
- * Formats a node's version as `parley cluster status` does. Older nodes report no commit.
+ * Formats a node's version as `parley cluster status` does. A build may have no commit.
  * @param {ClusterNode} node
  */
 export const buildOf = ({ version, commit }) => (commit ? `${version}+${commit}` : version);

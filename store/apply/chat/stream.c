@@ -104,7 +104,7 @@ static Mesh__Entry *end(store_fsm *fsm, store_chat *chat, Mesh__Entry *message, 
 
     Mesh__Entry *edit = append_edit(fsm, chat, message, false);
     store_followers_on_change(fsm, chat, message, edit);
-    /* Clients of release 1.0.0 take metadata only from an ordinary edit. */
+    /* The protocol lets a client take metadata only from an ordinary edit (docs/reference/streams.md). */
     return patched ? append_edit(fsm, chat, message, true) : edit;
 }
 
@@ -325,7 +325,7 @@ static mesh_fault patch_ended(store_fsm *fsm, stream *s)
     bool appends = s->request->state == MESH__STREAM_STATE__STREAM_OPEN;
     s->patch_ignored = true;
     if (s->chat->epoch != 0) {
-        return FAULT_NONE; /* an error would start a purge, which replicas of release 1.1 would not start */
+        return FAULT_NONE; /* an error would start a purge, and so change how stored logs replay */
     }
     if (appends) {
         bool is_new = s->request->index > s->message->pieces;

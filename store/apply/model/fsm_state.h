@@ -48,8 +48,7 @@
 #define STORE_STAMP_SIZE 8
 #define STORE_ENTRY_OPS 4000 /* maximum messages per log entry, including those inside a send_many */
 #define STORE_SEND_MANY 200  /* maximum messages per send_many */
-/* Maximum chat entries that one log entry can pass to the outbox. They are stored in one row, which releases up
- * to 1.4.0 can read only within MESH_WIRE_ELEMENTS. */
+/* Maximum chat entries that one log entry can pass to the outbox. They are stored in one row. */
 #define STORE_ENTRY_OUTBOX_ITEMS (STORE_ENTRY_OPS + STORE_SLOT_OUTBOX_ITEMS)
 /* Some requests create a second chat entry. For example, when an owner leaves, a second entry announces the new owner.
  * This is the maximum number of such extra entries per log entry. Beyond it, the announcement is omitted. Danger: this
@@ -290,7 +289,7 @@ typedef struct store_fsm {
  * To get the error as a result instead, use store_rows_read or store_rows_fill. */
 void *store_row_load(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc, mesh_arena *arena);
 /* Like store_row_unpack, for a chat entry whose row a log entry carries. Below level 15, it has the limit on elements,
- * because release 1.4.0 applies the log entry differently if it cannot decode the row. */
+ * because a log entry of those levels was applied differently if its row exceeded that limit. */
 Mesh__Entry *store_fsm_unpack_logged(const store_fsm *fsm, mesh_slice value, mesh_arena *arena);
 /* Closes the scan, and sets fsm->error if it failed. Returns true if no rows remain. */
 bool store_fsm_close_scan(store_fsm *fsm, store_scan *scan);

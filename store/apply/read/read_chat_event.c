@@ -38,5 +38,4 @@ void store_read_chat_event(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     *approved = *event;
     approved->channel = chat->channel;
     approved->removals = chat->removals;
-    approved->members = store_chat_size(chat); /* a router of 1.0.0 shows no typing without it */
 }

@@ -1,7 +1,6 @@
 /* Keeps responses from revealing what happened in a chat after a member left or was removed.
  *
- * None of these functions changes a row. A replica that runs an older release without these checks therefore still
- * writes the same rows. */
+ * None of these functions changes a row, so they need no feature level. */
 #ifndef STORE_FORMER_MEMBER_H
 #define STORE_FORMER_MEMBER_H
 

@@ -179,7 +179,7 @@ static void write_and_read(edge_api_keys *keys)
     edge_api_keys_print(keys, &text);
     mesh_buf_put(&text, "", 1);
     for (const char *at = (const char *)text.data; *at != '\0'; at = strchr(at, '\n') + 1) {
-        assert_int_equal(*at, '#'); /* release 1.2.0 rejects a file with a family in any other line */
+        assert_int_equal(*at, '#'); /* the file's format has a family's key in such a line */
     }
     assert_int_equal(read_text((const char *)text.data, keys, &line), MESH_OK);
     mesh_buf_fini(&text);
