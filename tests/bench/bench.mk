@@ -57,6 +57,13 @@ bench-growth: $(B)/parley
 	PARLEY=$(B)/parley node tests/bench/growth.mjs $(GROWTH_ARGS)
 	PARLEY=$(B)/parley node tests/bench/jobs.mjs $(GROWTH_ARGS)
 
+# Prints the cost of single features on inputs of two sizes. FEATURES_ARGS passes options to the script. With
+# PARLEY=BINARY, it measures that binary instead of this tree's.
+bench-features: $(if $(PARLEY),,$(B)/parley)
+	scripts/npm-install.sh tests/http
+	PARLEY=$(or $(PARLEY),$(B)/parley) node tests/bench/features.mjs $(FEATURES_ARGS)
+.PHONY: bench-features
+
 # Measures continuous archiving. ARCHIVE_ARGS passes options to the script.
 bench-archive: $(B)/parley
 	PARLEY=$(B)/parley node tests/bench/archive.mjs $(ARCHIVE_ARGS)
