@@ -17,7 +17,8 @@ from weakref import WeakKeyDictionary, WeakSet
 
 import httpx
 
-_CLOSED = "Cannot send a request, as the client has been closed."
+from ._pool import CLOSED, AsyncPool, Pool
+
 _ADVICE = "pass a function that creates the client instead"
 
 # ---- processes ----
@@ -73,12 +74,14 @@ def _picklable[T](given: T) -> T:
 
 
 class Connections:
-    """One httpx client for each process. The application's own client is shared, but not its inherited sockets."""
+    """One pool or client for each process. The application's own client is shared, but not its inherited sockets."""
 
     def __init__(self, given: httpx.Client | Callable[[], httpx.Client] | None) -> None:
         self._given = given
         self._owns_client = given is None or callable(given)
-        self._clients = _PerProcess(httpx.Client if given is None else given if callable(given) else lambda: given)
+        self._clients: _PerProcess[Pool | httpx.Client] = _PerProcess(
+            Pool if given is None else given if callable(given) else lambda: given
+        )
         self._clients.get()
         self._is_closed = False
 
@@ -87,8 +90,10 @@ class Connections:
 
     def request(self, method: str, url: str, **options: Any) -> httpx.Response:
         if self._is_closed:
-            raise RuntimeError(_CLOSED)
+            raise RuntimeError(CLOSED)
         client = self._clients.get()
+        if isinstance(client, Pool):
+            return client.request(method, url, extensions={"trace": _trace}, **options)
         request = client.build_request(method, url, extensions={"trace": _trace}, **options)
         response = client.send(request, follow_redirects=False)
         _remember(response.extensions.get("network_stream"))  # the application may have opened this connection
@@ -178,7 +183,7 @@ async def _send_shared(client: httpx.AsyncClient, request: httpx.Request) -> htt
 
 
 class AsyncConnections:
-    """One httpx client for each event loop of each process."""
+    """One pool or httpx client for each event loop of each process."""
 
     def __init__(self, given: httpx.AsyncClient | Callable[[], httpx.AsyncClient] | None) -> None:
         self._given = given
@@ -191,15 +196,17 @@ class AsyncConnections:
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), (_picklable(self._given),)
 
-    def _create(self) -> httpx.AsyncClient:
-        return self._given() if callable(self._given) else httpx.AsyncClient(verify=self._tls.get())
+    def _create(self) -> AsyncPool | httpx.AsyncClient:
+        return self._given() if callable(self._given) else AsyncPool(self._tls.get())
 
     async def request(self, method: str, url: str, **options: Any) -> httpx.Response:
         if self._given is not None and not callable(self._given):
             return await _send_shared(self._given, self._given.build_request(method, url, **options))
         if self._is_closed:
-            raise RuntimeError(_CLOSED)
+            raise RuntimeError(CLOSED)
         client = await _per_loop(self, self._create)
+        if isinstance(client, AsyncPool):
+            return await client.request(method, url, **options)
         return await client.send(client.build_request(method, url, **options), follow_redirects=False)
 
     async def aclose(self) -> None:
