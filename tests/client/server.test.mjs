@@ -390,16 +390,29 @@ test('verifyWebhook accepts only a recent request with a matching signature', ()
   assert.throws(() => verifyWebhook(secret, JSON.parse(body), signed()), /raw request body/);
 });
 
-test("a token from the guide's first program is valid after a revocation", () => {
+/** Runs the first program after a heading of the guide, and returns its output. @param {string} heading */
+function runSample(heading) {
   const guide = readFileSync(new URL('../../docs/clients/server-sdk.md', import.meta.url), 'utf8');
   const program = /```js\n(.*?)```/s
-    .exec(guide)[1]
-    .replace('@parley/client/server', new URL('../../web/client/server/index.js', import.meta.url).href)
+    .exec(guide.slice(guide.indexOf(heading)))[1]
     .replace('http://127.0.0.1:8090', real.url)
     .replace('data/token.key', `${real.data}/token.key`);
   const options = { env: { ...process.env, PARLEY_KEY: key }, encoding: 'utf8' };
-  const run = () => execFileSync(process.execPath, ['--input-type=module', '-e', program], options);
-  return assertLoginAfterRevocation(real, () => run().trim().split('\n').at(-1));
+  const cwd = new URL('../../web/client', import.meta.url); // the package can import itself by name
+  return execFileSync(process.execPath, ['--input-type=module', '-e', program], { ...options, cwd });
+}
+
+test("a token from the guide's first program is valid after a revocation", () =>
+  assertLoginAfterRevocation(real, () => runSample('# Server SDK').trim().split('\n').at(-1)));
+
+test("the guide's bulk job notifies each user once, even if it is repeated", async () => {
+  runSample('### Bulk jobs');
+  runSample('### Bulk jobs');
+  for (const user of ['ann', 'bob']) {
+    const { chat } = await backend.call('send', { to: user, body: 'The end.' });
+    const bodies = (await all(backend.list('history', { chat }))).map(({ body }) => body);
+    assert.equal(bodies.filter((body) => body === 'We have moved.').length, 1);
+  }
 });
 
 test('with a fraction in iat, a signed token is valid right after a revocation', () => {

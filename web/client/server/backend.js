@@ -32,7 +32,7 @@ const RETRYABLE = new Set([408, 429, 502, 503, 504]); // HTTP statuses of a prox
 
 /**
  * Decodes a response. If it is not from parley, returns an error frame that describes it.
- * @param {Response} response
+ * @param {import('./index.js').TransportResponse} response
  * @param {string} text
  * @returns {Fields}
  */
@@ -58,6 +58,7 @@ export class Backend {
   #retryForMs;
   #timeoutMs;
   #strict;
+  #transport;
   #tenant = ''; // set by tenant()
   /** @type {{pong?: Fields}} What the server has said about the key. All tenants share it. */
   #known = {};
@@ -65,7 +66,7 @@ export class Backend {
   #afterLoss = new WeakSet();
 
   /** @param {import('./index.js').BackendOptions} options */
-  constructor({ url, key, strict, retryForMs = RETRY_FOR_MS, timeoutMs = TIMEOUT_MS, ...unknown }) {
+  constructor({ url, key, strict, transport, retryForMs = RETRY_FOR_MS, timeoutMs = TIMEOUT_MS, ...unknown }) {
     this.#strict = strict !== false;
     checkOptions('Backend', unknown, this.#strict);
     if (typeof key !== 'string' || !/^[!-~]+$/.test(key.trim()))
@@ -74,6 +75,9 @@ export class Backend {
       throw new TypeError(`retryForMs: must be 0 or a positive number, got ${retryForMs}`);
     if (!(Number.isFinite(timeoutMs) && timeoutMs > 0 && timeoutMs <= TIMER_MAX_MS))
       throw new TypeError(`timeoutMs: must be a positive number up to ${TIMER_MAX_MS}, got ${timeoutMs}`);
+    if (transport !== undefined && typeof transport !== 'function')
+      throw new TypeError(`transport: must be a function, such as the result of httpTransport(), got ${transport}`);
+    this.#transport = transport;
     this.#url = apiUrlOf(addressOf(url));
     this.#key = key.trim();
     this.#retryForMs = retryForMs;
@@ -224,7 +228,7 @@ export class Backend {
   #forTenant(name) {
     checkTenantName(name);
     const options = { key: this.#key, strict: this.#strict, retryForMs: this.#retryForMs, timeoutMs: this.#timeoutMs };
-    const backend = new Backend({ url: this.#url, ...options });
+    const backend = new Backend({ url: this.#url, transport: this.#transport, ...options });
     backend.#url = this.#url; // the constructor may have appended /v1 again
     backend.#known = this.#known;
     backend.#tenant = name;
@@ -241,8 +245,9 @@ export class Backend {
   async #post(type, body, outer) {
     const url = this.#url + type;
     const headers = { Authorization: `Bearer ${this.#key}`, 'Content-Type': 'application/json' };
+    const send = this.#transport ?? fetch; // an application may replace `fetch` at any time
     const post = async (/** @type {AbortSignal} */ signal) => {
-      const response = await fetch(url, { method: 'POST', headers, body, signal, redirect: 'manual' });
+      const response = await send(url, { method: 'POST', headers, body, signal, redirect: 'manual' });
       return frameOf(response, await response.text());
     };
     return withTimeout(this.#timeoutMs, post, outer).catch(({ message, cause }) => ({

@@ -106,6 +106,22 @@ export interface BackendOptions {
   retryForMs?: number;
   /** The time limit of each attempt. Default: 15,000. */
   timeoutMs?: number;
+  /** Sends the HTTP requests. Default: the global `fetch`. For bulk jobs, see `@parley/client/server/http`. */
+  transport?: Transport;
+}
+/** The part of `fetch` that a `Backend` uses. It makes one attempt, and rejects as soon as `signal` aborts. */
+export type Transport = (
+  url: string,
+  request: { method: 'POST'; headers: Record<string, string>; body: string; signal: AbortSignal; redirect: 'manual' },
+) => Promise<TransportResponse>;
+/** The part of a `Response` that a `Backend` uses. */
+export interface TransportResponse {
+  ok: boolean;
+  status: number;
+  url: string;
+  headers: { get(name: string): string | null };
+  /** Returns the decompressed body. */
+  text(): Promise<string>;
 }
 export interface CallOptions {
   /** Aborts the call, which then rejects with the signal's reason. The request may still have been executed. */
