@@ -90,6 +90,11 @@ bench-threads: $(B)/parley
 	PARLEY=$(B)/parley node tests/bench/threads.mjs 1000 16
 .PHONY: bench-threads
 
+# Measures the CPU time of a call in the JavaScript and Python server SDKs. Needs `scripts/deps.sh python`.
+bench-server-sdks: $(B)/parley
+	PARLEY=$(B)/parley bash -c '. scripts/toolchains.sh && node tests/bench/server_sdks.mjs'
+.PHONY: bench-server-sdks
+
 # Compares many small tenants with one large one. TENANTS_ARGS passes arguments to the script.
 bench-tenants: $(B)/parley
 	scripts/npm-install.sh tests/http
