@@ -1,6 +1,7 @@
 // Content behind a pending conversion, in the plain client. The conformance scenarios cover the offline client.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { rowOf } from '../../web/client/mutations.js';
 import { Drafts } from '../../web/client/react/drafts.js';
 import { until } from '../lib/cluster.mjs';
 import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
@@ -59,18 +60,6 @@ test('behind a rejected conversion, an upload fails', async (t) => {
   await assert.rejects(ann.upload({ chat }, FILE), FAILED);
   assert.equal(sent('upload').length, 1);
   assert.doesNotMatch(JSON.stringify(site.requests), /fallback/i);
-});
-
-test('the row of a held message looks rejected to release 1.3.0', async (t) => {
-  const { ann, chat } = await start(t, 'backend');
-  const release = hold(ann, 'chat.rules');
-  ann.encryptChat(chat);
-  const sending = ann.send({ chat, body: 'secret' });
-  await until('both are stored', () => ann.pending.length === 2);
-  const [, { error, fields }] = await ann.rows.range('o/', 'o0');
-  assert.deepEqual([error.name, fields, ann.pending[1].error], [FAILED.name, { chat, body: 'secret' }, undefined]);
-  release();
-  await assert.rejects(sending, FAILED);
 });
 
 test('a local draft keeps later drafts on the device until one is empty, also after a restart', async (t) => {
@@ -138,20 +127,27 @@ test('a stream ends if a conversion has failed between two pieces', async (t) =>
   assert.doesNotMatch(JSON.stringify(sent('stream.append')), /secret/);
 });
 
-test('the row of a draft behind a conversion looks rejected to release 1.3.0', async (t) => {
+test('a draft behind a conversion survives a restart, also in a row of release 1.5.0', async (t) => {
   const { site, ann, chat } = await start(t, 'backend');
   await site.server.kill('SIGTERM');
   await until('the client is offline', () => ann.connection.state !== 'online');
   ann.encryptChat(chat);
   ann.saveDraft(chat, 'secret', 0);
   await until('both are stored', () => ann.pending.length === 2);
-  assert.equal((await ann.rows.range('o/', 'o0'))[1].error?.name, FAILED.name);
-  await ann.close();
-  await ann.connect();
-  assert.equal(ann.chat(chat).draft, 'secret');
+  const [, row] = await ann.rows.range('o/', 'o0');
+  for (const stored of [row, { ...row, error: FAILED, isHeld: true }]) {
+    await ann.rows.write({ put: [rowOf(row, stored)] });
+    await ann.close();
+    await ann.connect();
+    assert.equal(ann.chat(chat).draft, 'secret');
+    assert.deepEqual(
+      ann.pending.map(({ error }) => error),
+      [undefined, undefined],
+    );
+  }
 });
 
-test('useDraft() does not give a client of release 1.3.0 the text typed behind a conversion', () => {
+test("useDraft() does not give an app's own client the text typed behind a conversion", () => {
   const [saved, chat, place] = [[], { id: 'g:a' }, { chat: 'g:a' }];
   const drafts = new Drafts({
     pending: [{ type: 'chat.rules', fields: { ...place, encrypted: 'on' } }],
@@ -164,7 +160,7 @@ test('useDraft() does not give a client of release 1.3.0 the text typed behind a
   assert.deepEqual([saved, drafts.get(place).text], [[], 'secret']);
 });
 
-test('a method that had no options in release 1.3.0 still works as a callback', async (t) => {
+test('a method with options works as a callback', async (t) => {
   const { ann, chat } = await start(t, 'anyone');
   await Promise.all([chat].map(ann.encryptChat, ann));
   await ann.saveDraft.bind(ann, chat, '', 0)(new Event('click'));

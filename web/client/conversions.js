@@ -34,13 +34,9 @@ const isMessage = ({ type }) => type === 'send' || type === 'message.edit';
 export const guardOf = (seen) => ({ ...NO_FALLBACK, seen });
 
 /**
- * Release 1.3.0 would send held content or a local draft as plaintext, so its row looks rejected to it.
- * @param {OutboxItem} item
+ * Releases 1.4.0 and 1.5.0 stored held content and local drafts with an error, which `isHeld` cancels.
+ * @param {OutboxItem & {isHeld?: boolean}} row @returns {OutboxItem}
  */
-export const toStored = (item) =>
-  (item.behind || item.isLocal) && !item.error ? { ...item, error: NOT_CONVERTED, isHeld: true } : item;
-
-/** @param {OutboxItem & {isHeld?: boolean}} row @returns {OutboxItem} */
 export function fromStored(row) {
   const { isHeld, error: _, ...item } = row;
   return isHeld ? item : row;

@@ -5,7 +5,7 @@ import { backoff } from './backoff.js';
 import { changedOf, withKnown } from './changed_fields.js';
 import { coverEnd, newestSeq } from './cleared.js';
 import { lengthOf } from './codec.js';
-import { fromStored, NOT_CONVERTED, toStored } from './conversions.js';
+import { fromStored, NOT_CONVERTED } from './conversions.js';
 import { isChange } from './optimistic.js';
 import { isOffline, ParleyError } from './errors.js';
 import { padded } from './messages.js';
@@ -47,7 +47,7 @@ export const HAS_REGISTERED = 'k/registered';
  * @param {OutboxItem} [value] Omit it to delete the row.
  * @returns {import('./internal.js').Put}
  */
-export const rowOf = ({ n }, value) => [`o/${padded(n)}`, value && toStored(value)];
+export const rowOf = ({ n }, value) => [`o/${padded(n)}`, value];
 
 /** @param {ErrorData} error @returns {ErrorData} */
 const errorData = ({ name, message = name, code = 0, restriction }) => ({

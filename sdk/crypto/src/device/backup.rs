@@ -87,9 +87,6 @@ pub async fn restore(olm: &Olm, wanted: BTreeMap<&str, &str>) -> Result<()> {
 /// Returns all entries of the backup, and its limits.
 pub async fn list(host: &Host) -> Result<KeysRestored> {
     let mut all: KeysRestored = host.ask("keys.restore", json!({ "list": true })).await?;
-    if all.max_keys == 0 {
-        return Err(Error::new("unsupported", "this server cannot delete backup keys"));
-    }
     while !all.next.is_empty() {
         let page: KeysRestored = host.ask("keys.restore", json!({ "list": true, "after": all.next })).await?;
         all.entries.extend(page.entries);
