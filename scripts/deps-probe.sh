@@ -81,7 +81,6 @@ for package in "$@"; do
 
     # Only Debian packages, HTTPS clients, screenshots and fuzzing need these.
     dpkg-dev | ca-certificates | fonts-liberation | libclang-rt-dev) ;;
-    libjwt-dev) ;; # only builds of old releases need it, and versions.sh checks its version
     *) program "$package" ;;
     esac
 done

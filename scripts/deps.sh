@@ -64,7 +64,6 @@ test_packages=(
     chromium                                   # browser tests of notifications
     nftables libfaketime                       # live tests
     nginx haproxy caddy                        # the proxies in docs/operations/tls-and-proxies.md
-    libjwt-dev                                 # builds of releases up to 1.3.0
     nghttp2-server                             # third-party HTTP/2 server for the push tests
     prometheus                                 # monitoring/
 )

@@ -73,7 +73,7 @@ previous() {
         git archive "$commit" | tar -x -C "$dir"
         cd "$dir"
         if grep -qw libjwt Makefile && ! pkg-config --exists 'libjwt < 3'; then
-            die "$named needs a libjwt older than version 3; on Debian 12 or 13, run scripts/deps.sh test"
+            die "$named needs a libjwt older than version 3; on Debian 12 or 13, install libjwt-dev"
         fi
         sed -i -E "s/^(#define MESH_VERSION \"[^\"+]*)\"/\1+$short\"/" mesh/version.h # so that `status` shows a different version
         build release

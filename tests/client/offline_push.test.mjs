@@ -58,7 +58,7 @@ test('erase() removes the registration, also in a later run that is still connec
 
 test('a registration without a secret is never reported as removed, until the storage registers again', async (t) => {
   const storage = newStorage();
-  const plain = await start(t, 'ann', { storage }, PlainClient); // like release 1.1.0, it sends no secret
+  const plain = await start(t, 'ann', { storage }, PlainClient); // it sends no secret
   await register(plain);
   await plain.close();
   const ann = await start(t, 'ann', { storage, ...NO_TOKEN });

@@ -1,4 +1,4 @@
-// Code that compiles with the types of an earlier release, and must keep compiling. types.test.mjs checks it.
+// Code that compiles with the types of the previous release, and must keep compiling. types.test.mjs checks it.
 import type { Client, ErrorName, Message, NewMessage, Sent } from '../../web/client/index.js';
 import type { Backend, ItemOf, ListType, Webhooks } from '../../web/client/server/index.js';
 import type { ActionId, Feature, OptionalActionId, OptionalFeature } from '../../web/client/ui/index.js';
@@ -27,7 +27,7 @@ export async function prices(client: InstanceType<typeof Client>, backend: Insta
 export const copy = <T extends ListType>(item: ItemOf<T>) => ({ ...item });
 export const payload: Webhooks['events'] = { hook: 'h', tenant: 't', chat: 'c', kind: 'group', events: [] };
 
-// A table with a row for each member of a union of release 1.2.0 must stay complete.
+// A table with a row for each member of one of these unions must stay complete.
 type OldFeature = 'emoji' | 'events' | 'files' | 'header' | 'info' | 'previews' | 'reactions' | 'receipts' | 'replies';
 type OldMessageId = 'react' | 'reply' | 'copy' | 'edit' | 'pin' | 'forward' | 'thread' | 'readers' | 'reactors';
 type OldChatId = 'search' | 'mark-unread' | 'pin-chat' | 'mute' | 'retention' | 'disappearing' | 'encrypt' | 'verify';
@@ -40,7 +40,6 @@ export const labels = (
   table: Record<OldMessageId | OldChatId | OldMemberId | OldOtherId, string>,
 ): Record<ActionId, string> => table;
 
-// The same for release 1.3.0.
 type OldErrorName =
   | 'offline'
   | 'closed'
@@ -78,7 +77,6 @@ type OldErrorName =
   | 'disk_full';
 export const errorTexts = (table: Record<OldErrorName, string>): Record<ErrorName, string> => table;
 
-// The same for release 1.4.0.
 type OldOptionalFeature = 'clear-chat' | 'delete-group' | 'directory' | 'mark-read' | 'polls' | 'profiles';
 export const optionalFeatures = (table: Record<OldOptionalFeature, boolean>): Record<OptionalFeature, boolean> => table;
 export const optionalLabels = (table: Record<'clear-chat' | 'profile', string>): Record<OptionalActionId, string> =>

@@ -113,7 +113,7 @@ test("a guest's first HTTP request sets the mark, and an erasure removes it", as
   assert.equal(await isMarked('hal'), false);
 });
 
-test("a client's own card has only the fields that setCard of 1.3.0 accepts", async (t) => {
+test("a client's own card has only the fields that setCard accepts", async (t) => {
   const client = await login(t, 'ida', GUEST);
   assert.equal(await isMarked('ida'), true);
   assert.equal('guest' in (await client.card('ida')), false);

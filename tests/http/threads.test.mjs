@@ -184,7 +184,6 @@ test('the backend follows for a user, exports the follow, and receives events', 
   for (let page = {}, first = true; first || page.next; first = false) {
     page = await call(key, 'user.export', { user: other, after: page.next });
     exported.push(...(page.threads?.threads ?? []));
-    assert.ok(!Array.isArray(page.threads), 'the JavaScript SDK of release 1.1.0 would take an array for the messages');
   }
   assert.deepEqual(exported, threads);
   const file = join(server.data, 'export.jsonl');

@@ -3,10 +3,9 @@
  * SIGUSR2 drops all open tables from the kernel's page cache.
  *
  * SLOW_DISK_READ_US puts the tables on a simulated disk, behind a page cache of SLOW_DISK_CACHE_PAGES. A pread of other
- * pages sleeps once for that time. Releases up to 1.3.0 map their tables, so there these pages are protected, and the
- * signal handler sleeps. Reads overlap, up to SLOW_DISK_IOPS per second, and getrusage reports them like real ones.
- * The model is optimistic in three ways: the page after a thread's latest read is free, the end of a table with its
- * index and filter is always cached, and writes take no extra time. */
+ * pages sleeps once for that time. Reads overlap, up to SLOW_DISK_IOPS per second, and getrusage reports them like real
+ * ones. The model is optimistic in three ways: the page after a thread's latest read is free, the end of a table with
+ * its index and filter is always cached, and writes take no extra time. */
 #include <dirent.h>
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -18,7 +17,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -26,26 +24,16 @@
 
 #define PAGE 4096
 #define SECTOR 512
-#define TABLES_MAX 1024
 #define INDEX_SHARE 16 /* the last 1/N of a table is always cached */
 #define HASH_FACTOR UINT64_C(0x9e3779b97f4a7c15)
 #define SECOND_US 1000000
 
-typedef struct table {
-    char *bytes; /* NULL if this element is unused */
-    size_t size;
-    int fd;
-} table;
-
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static table tables[TABLES_MAX];
-static char **cache;                 /* a ring of the cached pages of mappings */
 static _Atomic uint64_t *read_cache; /* the IDs of the pages that pread has cached, by their hash */
-static size_t cache_pages, next_victim;
+static size_t cache_pages;
 static int64_t read_us, spacing_us, disk_free_at;
 
 static _Thread_local long thread_reads;
-static _Thread_local char *latest_page;
 static _Thread_local uint64_t latest_id;
 
 static bool is_table_file(int fd)
@@ -54,17 +42,6 @@ static bool is_table_file(int fd)
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     const ssize_t n = readlink(link, path, sizeof path);
     return n > 4 && memcmp(path + n - 4, ".ldb", 4) == 0;
-}
-
-/* Returns the table that contains the address, or NULL. The caller holds the lock. */
-static table *table_at(const char *address)
-{
-    for (table *t = tables; t < tables + TABLES_MAX; t++) {
-        if (t->bytes != NULL && (uintptr_t)address - (uintptr_t)t->bytes < t->size) {
-            return t;
-        }
-    }
-    return NULL;
 }
 
 /* ---- the simulated disk ---- */
@@ -81,36 +58,6 @@ static void wait_for_disk(void)
     time = (struct timespec){ (starts + read_us) / SECOND_US, (starts + read_us) % SECOND_US * 1000 };
     clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, NULL);
     thread_reads++;
-}
-
-/* Replaces the oldest page of the cache. Returns false if the page is in no table. */
-static bool cache_page(char *page)
-{
-    pthread_mutex_lock(&lock);
-    const bool is_table = table_at(page) != NULL;
-    if (is_table) {
-        char **place = &cache[next_victim++ % cache_pages];
-        if (*place != NULL) {
-            mprotect(*place, PAGE, PROT_NONE);
-        }
-        *place = page;
-        mprotect(page, PAGE, PROT_READ);
-    }
-    pthread_mutex_unlock(&lock);
-    return is_table;
-}
-
-static void on_segv(int number, siginfo_t *info, void *context)
-{
-    (void)context;
-    char *page = (char *)info->si_addr - (uintptr_t)info->si_addr % PAGE;
-    if ((uintptr_t)page != (uintptr_t)latest_page + PAGE) {
-        wait_for_disk();
-    }
-    latest_page = page;
-    if (!cache_page(page)) {
-        (void)signal(number, SIG_DFL);
-    }
 }
 
 static void read_pages(const struct stat *file, off_t from, off_t to)
@@ -142,44 +89,6 @@ ssize_t pread(int fd, void *bytes, size_t size, off_t offset)
     return next(fd, bytes, size, offset);
 }
 
-void *mmap(void *address, size_t size, int access, int flags, int fd, off_t offset)
-{
-    __typeof__(mmap) *next = (__typeof__(mmap) *)dlsym(RTLD_NEXT, "mmap");
-    char *bytes = next(address, size, access, flags, fd, offset);
-    if (fd < 0 || bytes == MAP_FAILED) {
-        return bytes;
-    }
-    pthread_mutex_lock(&lock);
-    table *t = tables;
-    while (t->bytes != NULL) {
-        t++;
-    }
-    *t = (table){ bytes, size, fcntl(fd, F_DUPFD_CLOEXEC, 0) };
-    if (read_us > 0) {
-        mprotect(bytes, (size - size / INDEX_SHARE) / PAGE * PAGE, PROT_NONE);
-    }
-    pthread_mutex_unlock(&lock);
-    return bytes;
-}
-
-int munmap(void *address, size_t size)
-{
-    __typeof__(munmap) *next = (__typeof__(munmap) *)dlsym(RTLD_NEXT, "munmap");
-    pthread_mutex_lock(&lock);
-    table *t = table_at(address);
-    if (t != NULL) {
-        for (size_t i = 0; i < cache_pages; i++) {
-            if ((uintptr_t)cache[i] - (uintptr_t)t->bytes < t->size) {
-                cache[i] = NULL;
-            }
-        }
-        close(t->fd);
-        t->bytes = NULL;
-    }
-    pthread_mutex_unlock(&lock);
-    return next(address, size);
-}
-
 int getrusage(__rusage_who_t who, struct rusage *usage)
 {
     __typeof__(getrusage) *next = (__typeof__(getrusage) *)dlsym(RTLD_NEXT, "getrusage");
@@ -189,18 +98,6 @@ int getrusage(__rusage_who_t who, struct rusage *usage)
         usage->ru_inblock += thread_reads * (PAGE / SECTOR);
     }
     return result;
-}
-
-/* The kernel kills a process if a thread faults while it blocks SIGSEGV. */
-int pthread_sigmask(int how, const sigset_t *set, sigset_t *old)
-{
-    __typeof__(pthread_sigmask) *next = (__typeof__(pthread_sigmask) *)dlsym(RTLD_NEXT, "pthread_sigmask");
-    if (set == NULL) {
-        return next(how, NULL, old);
-    }
-    sigset_t others = *set;
-    sigdelset(&others, SIGSEGV);
-    return next(how, &others, old);
 }
 
 /* ---- startup ---- */
@@ -221,17 +118,9 @@ static void drop_open_tables(void)
     closedir(dir);
 }
 
-/* The kernel keeps the pages that a process has mapped, so another process cannot drop them. */
 static void *drop_on_signal(void *signals)
 {
     for (int number; sigwait(signals, &number) == 0;) {
-        pthread_mutex_lock(&lock);
-        for (const table *t = tables; t < tables + TABLES_MAX; t++) {
-            if (t->bytes != NULL) {
-                madvise(t->bytes, t->size, MADV_DONTNEED);
-            }
-        }
-        pthread_mutex_unlock(&lock);
         drop_open_tables();
     }
     return NULL;
@@ -252,11 +141,7 @@ __attribute__((constructor)) static void start(void)
     read_us = setting("SLOW_DISK_READ_US");
     spacing_us = iops > 0 ? SECOND_US / iops : 0;
     cache_pages = (size_t)setting("SLOW_DISK_CACHE_PAGES");
-    cache = calloc(cache_pages + 1, sizeof *cache);
     read_cache = calloc(cache_pages + 1, sizeof *read_cache);
-    if (read_us > 0) {
-        sigaction(SIGSEGV, &(struct sigaction){ .sa_sigaction = on_segv, .sa_flags = SA_SIGINFO }, NULL);
-    }
     /* The new thread must receive none of the program's signals, and the program must not receive SIGUSR2. */
     sigfillset(&all);
     sigemptyset(&drop);

@@ -70,7 +70,7 @@ for (const appMode of [undefined, { interruptionMode: 'duckOthers', shouldPlayIn
   });
 }
 
-test('the export `audio` leaves the mode that an app of 1.4.0 may rely on', async (t) => {
+test('the export `audio` leaves a mode in which a silent iPhone plays sounds', async (t) => {
   const { phone } = await open(t, 'ben');
   await phone.run((bench) => {
     const { audio } = bench.require('@parley/client/react-native/expo/audio');

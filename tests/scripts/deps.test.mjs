@@ -1,7 +1,7 @@
 // Runs `scripts/deps.sh` with mock system commands. The mock of sudo only records its arguments.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -46,12 +46,8 @@ const PEERS = 'ejabberd|postgresql.*';
  * @param {string[]} [system.units] The enabled units.
  * @param {Record<string, string>} [system.cached] Shell scripts by their path in ~/.cache/parley.
  * @param {boolean} [system.hasLists] Whether apt has been updated before.
- * @param {boolean} [system.alone] Runs a copy of the script without the files beside it.
  */
-function deps(
-  group,
-  { env = {}, mocks = {}, versions = {}, units = [], cached = {}, hasLists = false, alone = false },
-) {
+function deps(group, { env = {}, mocks = {}, versions = {}, units = [], cached = {}, hasLists = false }) {
   const dir = mkdtempSync(join(tmpdir(), 'parley-deps-'));
   try {
     for (const name of PROGRAMS) {
@@ -70,8 +66,7 @@ function deps(
     }
     writeFileSync(join(dir, 'units'), units.map((line) => `${line}\n`).join(''));
     writeFileSync(join(dir, 'log'), hasLists ? 'update\n' : '');
-    if (alone) copyFileSync(script, join(dir, 'deps.sh'));
-    const { status, stderr } = spawnSync(alone ? join(dir, 'deps.sh') : script, [group], {
+    const { status, stderr } = spawnSync(script, [group], {
       env: { PATH: dir, HOME: dir, MOCK: dir, PKG_CONFIG_PATH: dir, STATUS: 'ii', RAFT: '0.22.1', ...env },
       stdio: ['ignore', 'ignore', 'pipe'],
       encoding: 'utf8',
@@ -191,14 +186,7 @@ test('libraft from source does not make every run update apt, which fails offlin
   assert.deepEqual(deps('run', { hasLists: true, env: { ABSENT: 'libraft-dev' } }).libraries, ['libraft-dev']);
 });
 
-test('a Containerfile that copies only deps.sh, as that of 1.3.0 does, still works', () => {
-  const { status, installed } = deps('run', { alone: true, env: { ABSENT: 'make' } });
-  assert.deepEqual([status, installed], [0, ['make']]);
-});
-
-test('without apt, the tests need no libjwt, and the manual needs Python modules', () => {
-  const { stderr } = deps('test', { mocks: { ...NO_APT, 'python3.15': '' }, versions: { libjwt: '0' } });
-  assert.doesNotMatch(stderr, /libjwt/);
+test('without apt, the manual needs Python modules', () => {
   assert.deepEqual(deps('docs', { mocks: { ...NO_APT, mkdocs: '', python3: '' } }), UNCHANGED);
   assert.match(deps('docs', { mocks: { ...NO_APT, mkdocs: '', python3: 'exit 1' } }).stderr, /Material.*PyMdown/s);
 });

@@ -283,7 +283,7 @@ test('a page that imports ui/markdown from the npm package has formulas and colo
 test('two chats from the npm package exchange messages', async (t) => {
   const project = tempDir('shop');
   installPacked(project);
-  for (const name of ['temml', 'highlight.js']) rmSync(`${project}/node_modules/${name}`); // 1.1.0 did not need them
+  for (const name of ['temml', 'highlight.js']) rmSync(`${project}/node_modules/${name}`); // they are optional
   writeFileSync(`${project}/launcher.js`, "import '@parley/client/ui/launcher';");
   const { outputFiles } = await createRequire(`${project}/`)('esbuild').build({
     stdin: {
@@ -332,7 +332,7 @@ test("a video has a poster, and a voice message an index, under the guide's poli
   assert.deepEqual(problems, []);
 });
 
-test('a video is sent and loads under the policy of 1.4.0, which forbids decoding it first', async (t) => {
+test('a video is sent and loads under a policy that forbids decoding it first', async (t) => {
   const csp = strictPolicy().replace('media-src blob:', 'media-src');
   const { left, right } = await visitPair(t, `${lib.base}/ui/index.js`, ['kim', 'lou'], csp);
   await left.locator('#file').setInputFiles('tests/web/videos/portrait.mp4');

@@ -149,7 +149,7 @@ test("a phone's HEVC video has its poster and the notice, in the chat and in the
   }
   const image = { name: 'a.jpg', mimeType: 'image/jpeg', buffer: readFileSync('sdk/conformance/vectors/rotated.jpg') };
   async function send(name) {
-    const file = await upload(video(name), { width: 1280, height: 720 }); // before the rotation, as 1.4.0 may send
+    const file = await upload(video(name), { width: 1280, height: 720 }); // the size before the rotation
     const poster = await upload(image, { width: 360, height: 640, preview: true });
     await phone('send', { chat, body: `Watch ${name}`, attachments: [file, poster] });
   }

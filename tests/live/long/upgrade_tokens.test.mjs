@@ -8,10 +8,9 @@ import { startServer } from '../../lib/server.mjs';
 import { version } from '../../lib/versions.mjs';
 
 const previous = version('previous');
-const withLibjwt = version('5a4a4759'); // 1.2.0; releases up to 1.3.0 sign with libjwt
 
-/** Starts a server of `old`, and restarts it with each of `later`. @param {string} old @param {string[]} later */
-async function checkTokens(t, old, later, appOptions) {
+test('tokens from the command and the server of each version work with both', { skip: previous.skip }, async (t) => {
+  const old = previous.binary;
   const server = await startServer({ binary: old });
   t.after(() => server.stop());
 
@@ -26,7 +25,7 @@ async function checkTokens(t, old, later, appOptions) {
     return frame;
   };
 
-  const tokens = [old, parley].flatMap((binary) => [sign(binary, '--name', 'Zoë'), sign(binary, ...appOptions)]);
+  const tokens = [old, parley].flatMap((binary) => [sign(binary, '--name', 'Zoë'), sign(binary, '--app', '--guest')]);
   const addAndUseTokens = async () => {
     for (const binary of [old, parley]) {
       const login = await call(null, 'account.code', { code: sign(binary, '--once'), client_msg_id: randomUUID() });
@@ -36,20 +35,12 @@ async function checkTokens(t, old, later, appOptions) {
   };
 
   await addAndUseTokens();
-  for (const binary of later) {
+  for (const binary of [parley, old]) {
     server.binary = binary;
     await server.restart();
     await addAndUseTokens();
   }
-}
-
-test('tokens from the command and the server of each version work with both versions', { skip: previous.skip }, (t) =>
-  checkTokens(t, previous.binary, [parley, previous.binary], ['--app', '--guest']),
-);
-
-test('tokens that libjwt has signed stay valid after an upgrade', { skip: withLibjwt.skip }, (t) =>
-  checkTokens(t, withLibjwt.binary, [parley], ['--app']),
-);
+});
 
 test('a delegated token works only after finalize, also with any audience', { skip: previous.skip }, async (t) => {
   const server = await startServer({ binary: previous.binary, settings: { EDGE_TOKEN_AUDIENCE: '*' } });

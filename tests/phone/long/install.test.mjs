@@ -9,7 +9,7 @@ import { copySources, pack } from '../../lib/package.mjs';
 import { samplesOf } from '../lib/guide.mjs';
 import { Project, REQUIRED } from '../lib/project.mjs';
 
-/** The packages of an app that was written for release 1.3.0, with the services. */
+/** The packages of an app for Expo 57, with the services. */
 const EXPO_57 = {
   '@types/react': '19.2.18',
   expo: '57.0.34',

@@ -13,7 +13,7 @@ export const newId = () => randomBytes(8).toString('hex');
 
 /**
  * A new user's app, behind a network that is `up`, `down` or a captive `portal`. With `no_secrets`, it refuses removals
- * by secret, as a server of 1.1.0 does. `otherPort` is a second address of the server, which is always up.
+ * by secret. `otherPort` is a second address of the server, which is always up.
  */
 export class Phone {
   user = newId();
