@@ -374,7 +374,7 @@ test('a new group has its title immediately, and the ID input is not autocapital
 
 test('the first load stays within its budget', async () => {
   // The maximum number of gzipped bytes that the app may download before a plain-text chat is usable.
-  const BUDGET = 217_800;
+  const BUDGET = 218_100;
   const sizes = [];
   const { page, context } = await login('lightweight', 'Light', {}, (fresh) =>
     fresh.on('response', (response) => sizes.push(Number(response.headers()['content-length']))),

@@ -18,6 +18,40 @@ const BLOCK_RECHECKS = 10;
 /** @returns {Me} */
 export const newMe = () => ({ settings: {}, audience: {}, status: {}, blocked: [], contacts: {} });
 
+/** @typedef {import('./protocol.js').Contact} Change A user is added to a list, or removed from it with `off`. */
+
+/** @param {string[]} blocked @param {Change[]} changes */
+function withBlocks(blocked, changes) {
+  if (changes.length === 0) return blocked;
+  const all = new Set(blocked);
+  for (const { user, off } of changes) {
+    if (off) all.delete(user);
+    else all.add(user);
+  }
+  return [...all];
+}
+
+/** @param {Record<string, string>} contacts @param {Change[]} changes */
+function withContacts(contacts, changes) {
+  if (changes.length === 0) return contacts;
+  const all = new Map(Object.entries(contacts)); // "__proto__" is a valid ID
+  for (const { user, name = '', off } of changes) {
+    all.delete(user);
+    if (!off) all.set(user, name);
+  }
+  return Object.fromEntries(all);
+}
+
+/**
+ * Copies each list at most once, because it may have thousands of users. Returns `me` itself without changes.
+ * @param {Me} me @param {Change[]} blocks @param {Change[]} contacts
+ * @returns {Me}
+ */
+function withLists(me, blocks, contacts) {
+  if (blocks.length + contacts.length === 0) return me;
+  return { ...me, blocked: withBlocks(me.blocked, blocks), contacts: withContacts(me.contacts, contacts) };
+}
+
 /**
  * Applies the changes in a `state` frame.
  * @param {Me} me
@@ -25,36 +59,35 @@ export const newMe = () => ({ settings: {}, audience: {}, status: {}, blocked: [
  * @returns {Me}
  */
 function withChanges(me, { settings, audience, status, blocked = [], unblocked = [], contacts = [] }) {
-  if (!settings && !audience && !status && blocked.length + unblocked.length + contacts.length === 0) return me;
-  return {
-    settings: settings ?? me.settings,
-    audience: audience ?? me.audience,
-    status: status ?? me.status,
-    blocked: [...new Set([...me.blocked, ...blocked])].filter((user) => !unblocked.includes(user)),
-    contacts: contacts.reduce(withContact, me.contacts),
-  };
+  const blocks = [
+    ...blocked.map((/** @type {string} */ user) => ({ user })),
+    ...unblocked.map((/** @type {string} */ user) => ({ user, off: true })),
+  ];
+  const next = withLists(me, blocks, contacts);
+  if (!settings && !audience && !status) return next;
+  return { ...next, settings: settings ?? me.settings, audience: audience ?? me.audience, status: status ?? me.status };
 }
 
-/** @param {Record<string, string>} contacts @param {import('./protocol.js').Contact} contact */
-function withContact(contacts, { user, name = '', off }) {
-  const { [user]: _, ...others } = contacts;
-  return off ? others : { ...others, [user]: name };
-}
+/** @param {OutboxItem} item */
+const isContactChange = ({ type }) => type === 'contact.add' || type === 'contact.remove';
+
+/** @param {OutboxItem} item @returns {Change} */
+const changeOf = ({ type, fields: { user, name, off } }) => ({ user, name, off: off || type === 'contact.remove' });
 
 /**
- * Returns `me` with one of the user's own requests applied, such as a change of settings.
+ * Returns `me` with the user's own requests applied, such as a change of settings.
  * @param {Me} me
- * @param {OutboxItem} item
+ * @param {OutboxItem[]} items
  * @returns {Me}
  */
-function withOwn(me, { type, fields, atMs }) {
-  if (type === 'settings' || type === 'audience' || type === 'status')
-    return { ...me, [type]: { ...(type === 'settings' && me.settings), ...withKnown(type, fields, me, atMs) } };
-  if (type === 'block') return withChanges(me, { type, [fields.off ? 'unblocked' : 'blocked']: [fields.user] });
-  if (type === 'contact.add')
-    return { ...me, contacts: withContact(me.contacts, { user: fields.user, name: fields.name }) };
-  if (type === 'contact.remove') return { ...me, contacts: withContact(me.contacts, { user: fields.user, off: true }) };
-  return me;
+function withOwn(me, items) {
+  const blocks = items.filter(({ type }) => type === 'block');
+  let next = withLists(me, blocks.map(changeOf), items.filter(isContactChange).map(changeOf));
+  for (const { type, fields, atMs } of items) {
+    if (type !== 'settings' && type !== 'audience' && type !== 'status') continue;
+    next = { ...next, [type]: { ...(type === 'settings' && next.settings), ...withKnown(type, fields, next, atMs) } };
+  }
+  return next;
 }
 
 export class ChatCache {
@@ -70,6 +103,8 @@ export class ChatCache {
   #revised = new Map();
   #revision = 0;
   #me = newMe();
+  /** @type {Me | undefined} The value that the storage has. */
+  #storedMe;
   #isMeChanged = false;
   /** @type {string[]} The block list from before a resync. It applies until the server has sent the state again. */
   #formerlyBlocked = [];
@@ -95,7 +130,7 @@ export class ChatCache {
     this.#encrypted = new Set(encrypted);
     for (const chat of chats) this.#chats.set(chat.id, chat.viewerCount ? { ...chat, viewerCount: 0 } : chat);
     for (const { id, kind, peer } of chats) if (kind === 'direct' && peer) this.#direct.set(peer, id);
-    this.#me = me;
+    this.#me = this.#storedMe = me;
     // Release 0.1.0 stores the rules without understanding them.
     for (const { id, rules, encrypted } of chats) if (rules?.encrypted === 'on' && !encrypted) this.markEncrypted(id);
   }
@@ -206,12 +241,14 @@ export class ChatCache {
    */
   touch({ type, fields }) {
     for (const id of type === 'read.all' ? this.ids : [fields.chat]) if (this.#chats.has(id)) this.#changed.add(id);
-    if (['settings', 'audience', 'status', 'block', 'contact.add', 'contact.remove'].includes(type)) this.#touchMe();
+    if (['settings', 'audience', 'status', 'block', 'contact.add', 'contact.remove'].includes(type))
+      this.#touchMe([fields.user]);
   }
-  #touchMe() {
+  /** @param {string[]} users Their direct chats change too, because a title depends on the contact's name. */
+  #touchMe(users) {
     this.#isMeChanged = true;
-    // Mark all direct chats as changed, because their titles depend on contact names.
-    for (const [id, chat] of this.#chats) if (chat.kind === 'direct') this.#changed.add(id);
+    const peers = new Set(users);
+    for (const [id, { kind, peer }] of this.#chats) if (kind === 'direct' && peers.has(peer)) this.#changed.add(id);
   }
 
   /**
@@ -283,12 +320,13 @@ export class ChatCache {
   applyChanges(frame) {
     const me = withChanges(this.#me, frame);
     const endsLoading = this.#awaitedStateSeq > 0 && frame.stateSeq >= this.#awaitedStateSeq;
-    if (me !== this.#me || endsLoading) this.#touchMe();
+    const peers = new Set([...(frame.blocked ?? []), ...(frame.unblocked ?? [])]);
+    const contacts = (frame.contacts ?? []).map((/** @type {Change} */ { user }) => user);
+    if (me !== this.#me || endsLoading) this.#touchMe([...peers, ...contacts]);
     if (endsLoading) [this.#awaitedStateSeq, this.#formerlyBlocked] = [0, []];
     this.#me = me;
     // Blocking or unblocking a user changes the membership of the direct chat with that user. The server sends no
     // inbox entry for this, so the chat must be fetched again.
-    const peers = new Set([...(frame.blocked ?? []), ...(frame.unblocked ?? [])]);
     if (peers.size === 0) return;
     for (const chat of this.#chats.values()) {
       if (chat.kind !== 'direct' || !peers.has(chat.peer)) continue;
@@ -305,7 +343,7 @@ export class ChatCache {
    * @param {number} now
    */
   confirm(item, now) {
-    this.#me = withOwn(this.#me, item);
+    this.#me = withOwn(this.#me, [item]);
     if (item.type === 'draft' && (item.isLocal || this.#chats.has(item.fields.chat)))
       confirmDraft(this.edit(item.fields.chat), item, now);
     const chats = item.type === 'read.all' ? this.ids : [item.fields.chat];
@@ -326,7 +364,9 @@ export class ChatCache {
     const rows = [...this.#dirty].map((id) => [`c/${id}`, this.#chats.get(id)]);
     for (const id of this.#dirty) if (this.#encrypted.has(id)) this.markEncrypted(id); // its peer may be known by now
     this.#dirty.clear();
-    return [...rows, ...this.takeEncryptedRows(), ['k/me', this.#me]];
+    if (this.#me !== this.#storedMe) rows.push(['k/me', this.#me]);
+    this.#storedMe = this.#me;
+    return [...rows, ...this.takeEncryptedRows()];
   }
   /** Like takeDirtyRows(), for only the rows that mark chats as encrypted. @returns {import('./internal.js').Put[]} */
   takeEncryptedRows() {
@@ -337,7 +377,12 @@ export class ChatCache {
   show(id, items) {
     const chat = this.#chats.get(id);
     // A chat that has no entries yet (`order` is 0) is hidden from the application.
-    return chat && chat.order > 0 ? toPublicChat(chat, items, this.me(items).contacts) : undefined;
+    return chat && chat.order > 0 ? this.#toPublic(chat, items) : undefined;
+  }
+  /** Unlike me(), this does not copy the contacts. @param {ChatRecord} chat @param {OutboxItem[]} items */
+  #toPublic(chat, items) {
+    const changes = items.filter((item) => isContactChange(item) && !item.error && item.fields.user === chat.peer);
+    return toPublicChat(chat, items, changes.length > 0 ? withContacts({}, changes.map(changeOf)) : this.#me.contacts);
   }
 
   /**
@@ -346,13 +391,12 @@ export class ChatCache {
    */
   takeUpdates(items) {
     if (this.#changed.size === 0 && !this.#isMeChanged) return { chats: [] };
-    const { contacts } = this.me(items);
     const chats = [];
     for (const id of this.#changed) {
       const chat = this.#chats.get(id);
       if (!chat) continue;
       if (chat.kind === 'direct' && chat.peer) this.#direct.set(chat.peer, id);
-      if (chat.order > 0) chats.push(toPublicChat(chat, items, contacts));
+      if (chat.order > 0) chats.push(this.#toPublic(chat, items));
     }
     const me = this.#isMeChanged ? this.me(items) : undefined;
     this.#changed.clear();
@@ -367,7 +411,8 @@ export class ChatCache {
   /** @param {OutboxItem[]} items */
   me(items) {
     const me = withChanges(this.#me, { type: 'state', blocked: this.#formerlyBlocked });
-    const withItems = items.filter((item) => !item.error).reduce(withOwn, me);
+    const pending = items.filter((item) => !item.error);
+    const withItems = withOwn(me, pending);
     return this.isMeLoading ? { ...withItems, loading: true } : withItems;
   }
 }

@@ -226,7 +226,7 @@ export class Simulation {
       await new Promise((done) => this.#writing.push(() => done(undefined)));
       rows.apply(JSON.parse(text));
       this.#log.push(text);
-      this.#effects.push({ is: 'write' });
+      this.#effects.push({ is: 'write', size: text.length });
     };
     return rows;
   }

@@ -56,6 +56,7 @@ export class Steps {
   #attempt = 0;
   #helloId = 0;
   #device = '';
+  #written = 0;
 
   /** @param {import('./world.mjs').World} world */
   constructor(world) {
@@ -151,6 +152,13 @@ export class Steps {
       return { type: 'message', era: this.#cursor.era, inbox_seq, ...entry };
     });
     return this.receive(frames);
+  }
+
+  /** @param {number} count @param {Json} options */
+  many_users(count, { state_seq }) {
+    const users = Array.from({ length: count }, (_, i) => `user-${i}`);
+    const contacts = users.map((user) => ({ user, name: `Name of ${user}` }));
+    return this.receive([{ type: 'state', era: this.#cursor.era, state_seq, contacts, blocked: users }]);
   }
 
   /** @param {Json} frame @param {Json} options */
@@ -349,6 +357,14 @@ export class Steps {
   async idle(ms, { wakeups_max }) {
     const wakeups = await idle(this.#world, ms);
     assert.ok(wakeups > 0 && wakeups <= wakeups_max, `the SDK's timers woke it up ${wakeups} times`);
+  }
+
+  /** @param {Json} limits */
+  async wrote({ min = 1, max = Infinity }) {
+    await this.#world.advance(SETTLE_MS);
+    const size = this.#world.written - this.#written;
+    this.#written = this.#world.written;
+    assert.ok(size >= min && size <= max, `the SDK has written ${size} characters`);
   }
 
   /** @param {string} chat */

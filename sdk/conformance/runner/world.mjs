@@ -55,6 +55,7 @@ export class World {
   transfers = [];
   /** @type {string | undefined} The error with which the last client has failed to open its storage. */
   startError;
+  written = 0; // the total size of all storage writes
   /** @type {string | undefined} */
   #directory;
   #driver;
@@ -147,13 +148,19 @@ export class World {
       this.socket = 'opening';
       this.sent = [];
     } else if (effect.is === 'close') this.socket = 'closed';
-    else if (effect.is === 'write') this.#writes++;
+    else if (effect.is === 'write') this.#countWrite(effect.size);
     else if (effect.is === 'result') this.results.set(effect.id, effect);
     else if (effect.is === 'put' || effect.is === 'abort') this.transfers.push(effect);
     else if (effect.is === 'start_failed') this.startError = effect.error;
     else if (effect.is === 'view') this.view = effect.value;
     else throw new Error(`unknown effect: ${JSON.stringify(effect)}`);
     return [];
+  }
+
+  /** @param {number} size */
+  #countWrite(size) {
+    this.#writes++;
+    this.written += size;
   }
 
   /** @param {Json} effect */

@@ -187,6 +187,7 @@ class _LoggingStorage extends MemoryStorage {
     await idle.future;
     if (_world.isDiskFull) throw Exception('the disk is full');
     _world.writes.add(rows);
-    _world.effects.add({'is': 'write'});
+    final size = rows.values.nonNulls.fold(0, (sum, row) => sum + row.length);
+    _world.effects.add({'is': 'write', 'size': size});
   }
 }

@@ -27,7 +27,7 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         override suspend fun write(rows: Map<String, String?>) {
             sleep(0)
             writes += rows
-            report("write")
+            report("write", "size" to rows.values.sumOf { it.orEmpty().length.toLong() })
         }
     }
 

@@ -189,7 +189,8 @@ private struct LoggingStorage: ParleyStorage {
     await withCheckedContinuation { idle in _ = world.schedule(afterMs: 0) { idle.resume() } }
     if world.isDiskFull { throw POSIXError(.ENOSPC) }
     world.writes.append(rows)
-    world.effects.append(["is": "write"])
+    let size = rows.values.reduce(0) { $0 + ($1?.utf8.count ?? 0) }
+    world.effects.append(JSONObject(fields: ["is": "write", "size": size]))
   }
 
   func close() {}
