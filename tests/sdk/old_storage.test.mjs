@@ -1,6 +1,7 @@
 // Each SDK continues from the storage file that its earlier releases wrote. See tests/data/sdk/README.md.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { caller } from '../lib/level10.mjs';
@@ -48,6 +49,30 @@ for (const release of Object.keys(RELEASES)) {
       );
     });
   }
+}
+
+for (const [sdk, build] of Object.entries(DRIVERS).filter(([sdk]) => sdk !== 'javascript')) {
+  test(`the ${sdk} SDK converts the single row in which 1.5.0 has all contacts`, async (t) => {
+    const server = await startSavedServer('1.5.0');
+    const app = new LiveDriver(await build(), server, sdk);
+    t.after(() => Promise.all([app.kill(), server.stop()]));
+    await server.kill('SIGTERM');
+    writeFileSync(app.file, gunzipSync(readFileSync(`tests/data/sdk/1.5.0/${sdk}.gz`)));
+    /** @param {string} sql */
+    const query = (sql) => {
+      using database = new DatabaseSync(app.file);
+      return database.prepare(sql).all();
+    };
+    query(`REPLACE INTO parley VALUES ('contacts', '{"ann":"Annie","team/bob":""}')`);
+
+    for (let starts = 0; starts < 2; starts++) {
+      app.start();
+      await app.shows({ chats: [{}, { title: 'Annie' }, {}] });
+      await app.close();
+      const keys = query(`SELECT key FROM parley WHERE key LIKE 'contact%' ORDER BY key`).map(({ key }) => key);
+      assert.deepEqual(keys, ['contact/ann', 'contact/team/bob']);
+    }
+  });
 }
 
 const bodies = (...texts) => texts.map((body) => ({ body }));

@@ -241,6 +241,7 @@ Future<void> checkStoredRows(String folder) async {
       ('device', '{}'),
       ('cursor', '{"inbox_seq":"7"}'),
       ('contacts', '{"bob":1}'),
+      ('contact/bob', '{"name":1}'),
       ('logout/x', '{}'),
       ('outbox/9', '{"frame":{}}'),
       ('outbox/x', '{"frame":{"type":"read"}}'),

@@ -134,11 +134,24 @@ const OPTION_AS_NAME = {
   ],
 };
 
+const ONE_CONTACT = {
+  name: 'contacts: a change writes only its own contact',
+  steps: [
+    { start: {} },
+    { login: {} },
+    { many_users: 1000, state_seq: 1 },
+    { wrote: { min: 10000 } },
+    { receive: [{ type: 'state', era: '$era', state_seq: 2, contacts: [{ user: 'bob' }], blocked: ['mal'] }] },
+    { wrote: { max: 1000 } },
+  ],
+};
+
 /** @param {string} sdk */
 export function nativeScenarios(sdk) {
   if (sdk === 'javascript') return [OPTION_AS_ALIAS];
   return [
     OPTION_AS_NAME,
+    ONE_CONTACT,
     ...Object.entries(SCENARIOS).map(([name, steps]) => ({ name: `native: ${name}`, steps: [...SETUP, ...steps] })),
   ];
 }

@@ -13,7 +13,7 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
     private val records = mutableMapOf<String, ChatRecord>()
     private val subsets = Subset.entries.associateWith { mutableSetOf<ChatRecord>() }
     private val byPeer = mutableMapOf<String, ChatRecord>()
-    private val contacts = rows.child("contacts").toMutableMap() // user ID -> the user's own label
+    private val contacts = Contacts(context, rows)
     private val erased = mutableSetOf<String>()
     private val alarm = context.Alarm()
     private var deadline = 0L // no message disappears before this time
@@ -52,7 +52,7 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
     }
 
     fun where(subset: Subset) = indexed(subset).toList()
-    fun contactName(user: String) = contacts.string(user)
+    fun contactName(user: String) = contacts[user]
 
     fun view(chat: ChatRecord, overlay: Overlay) =
         chat.view(overlay, contactName(chat.summary.peer), encrypted.draftOf(chat.id))
@@ -78,7 +78,6 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
         byPeer.clear()
         records.clear()
         contacts.clear()
-        context.save("contacts") { contacts }
         applyState(StateChanges(settings = Settings(), status = Status()))
     }
 
@@ -86,8 +85,7 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
         for (state in changes.chats) record(state.chat).applyState(state)
         for (user in changes.blocked + changes.unblocked) direct(user)?.expectBlock(user in changes.blocked)
         for (contact in changes.contacts) {
-            if (contact.off) contacts -= contact.user else contacts[contact.user] = contact.name
-            context.save("contacts") { contacts }
+            contacts[contact.user] = if (contact.off) null else contact.name
             direct(contact.user)?.let { context.changed(it.id, row = true) }
         }
         settings = changes.settings?.also { context.save("settings", it::json) } ?: settings

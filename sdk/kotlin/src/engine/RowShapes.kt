@@ -34,6 +34,7 @@ private val SHAPES = mapOf(
     "tenant" to fields("tenant issuer" to TEXT),
     "push" to fields("secret tenant" to TEXT),
     "encrypted" to fields("chats" to each(TEXT), "peers" to OBJECT),
+    "contact" to fields("name" to TEXT),
     "action" to fields("type body client_msg_id" to TEXT, "push error" to OBJECT, required = "push"),
     "file" to fields("ref" to TEXT, "holders" to { it is List<*> && it.any() && it.all(OBJECT) }, required = "holders"),
     "cursor" to fields("era" to TEXT, "inbox_seq state_seq" to NUMBER),

@@ -4,6 +4,7 @@ import '../model.dart';
 import '../models.g.dart';
 import '../views.dart';
 import 'chat_record.dart';
+import 'contacts.dart';
 import 'context.dart';
 import 'encrypted_chats.dart';
 import 'entries.dart';
@@ -23,7 +24,7 @@ enum Subset { outdated, lagging, stale, filled, oversized }
 /// The records of all chats, and the work that spans them: expiry, erasure and eviction.
 final class Cache {
   Cache(this._context, this._limits, Json rows)
-    : _contacts = {...?rows['contacts'] as Json?},
+    : _contacts = Contacts(_context, rows),
       encrypted = EncryptedChats(_context, rows) {
     settings = readModel(rows['settings'], Settings.fromJson) ?? settings;
     _status = readModel(rows['status'], Status.fromJson) ?? _status;
@@ -53,7 +54,7 @@ final class Cache {
   final _records = <String, ChatRecord>{};
   final _subsets = [for (final _ in Subset.values) <ChatRecord>{}];
   final _byPeer = <String, ChatRecord>{};
-  final Json _contacts; // user ID -> the user's own label
+  final Contacts _contacts;
   final _erased = <String>{};
   late final _alarm = Alarm(_context);
   int _deadline = 0; // no message disappears before this time
@@ -88,7 +89,7 @@ final class Cache {
   }
 
   Chat view(ChatRecord chat, Overlay overlay) =>
-      chat.view(overlay, _contacts[chat.summary.peer] as String?, encrypted.draftOf(chat.id));
+      chat.view(overlay, _contacts[chat.summary.peer], encrypted.draftOf(chat.id));
 
   /// The row of a direct chat that does not exist yet.
   Chat viewOfNewChat(String peer) {
@@ -108,7 +109,7 @@ final class Cache {
     }
     _byPeer.clear();
     _records.clear();
-    _context.save('contacts', _contacts..clear());
+    _contacts.clear();
     _context.save('settings', settings = Settings());
     _context.save('status', _status = Status());
   }
@@ -121,8 +122,7 @@ final class Cache {
       target({'to': user})?.expectBlock(blocked: changes.blocked.contains(user));
     }
     for (final Contact(:user, :name, :off) in changes.contacts) {
-      off ? _contacts.remove(user) : _contacts[user] = name;
-      _context.save('contacts', _contacts);
+      _contacts.set(user, off ? null : name);
       _context.changed(target({'to': user})?.id ?? '', row: true); // a new chat's row has no ID
     }
     if (changes.settings case final next?) _context.save('settings', settings = next);

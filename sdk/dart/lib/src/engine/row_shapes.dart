@@ -28,6 +28,7 @@ bool hasShape(String key, Object? row) {
 Object? _fields(List<String> key, Object? row) => switch (key) {
   ['user' || 'device'] => row as String,
   ['attempt' || 'skew'] => row as int,
+  ['contact', _, ...] => (row as Json)['name'] as String,
   ['contacts'] => Map<String, String>.from(row as Json),
   ['cursor'] => _read(row, SyncCursor.fromJson, (it) => [it.era, it.inboxSeq, it.stateSeq]),
   ['listing'] => _read(row, ChatsRequest.fromJson, (it) => [it.before, it.pageToken, it.limit, it.pages]),

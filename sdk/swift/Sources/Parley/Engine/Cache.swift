@@ -21,9 +21,7 @@ final class Cache {
   private var status: Status {
     didSet { context.save("status", status) }
   }
-  private var contacts: [String: JSON] {  // user ID -> the user's own label
-    didSet { context.save("contacts") { JSONObject(self.contacts.map { ($0, $1) }) } }
-  }
+  private let contacts: Contacts
   private let context: Context
   private let alarm: Alarm
   private var records: [String: ChatRecord] = [:]
@@ -37,8 +35,7 @@ final class Cache {
     alarm = Alarm(context)
     settings = stored["settings"] ?? UserSettings()
     status = stored["status"] ?? Status()
-    let labels: JSONObject = stored["contacts"] ?? [:]
-    contacts = Dictionary(zip(labels.keys, labels.values)) { $1 }
+    contacts = Contacts(context, stored)
     let (chats, ranges) = (stored.table("chat"), stored.table("range"))
     for id in Set(chats.keys).union(ranges.keys).union(stored.messages.keys) {
       records[id] = ChatRecord(context, id, row: chats[id] ?? [:])
@@ -84,7 +81,7 @@ final class Cache {
     return user.isEmpty ? self[frame.chat] : directChat(with: user)
   }
 
-  func contactName(_ user: String) -> String? { contacts[user].flatMap(String.init(jsonValue:)) }
+  func contactName(_ user: String) -> String? { contacts[user] }
 
   func clear() {
     for chat in all {
@@ -94,7 +91,7 @@ final class Cache {
     }
     lastIndex = Index()
     records = [:]
-    contacts = [:]
+    contacts.clear()
     settings = UserSettings()
     status = Status()
   }
@@ -104,7 +101,7 @@ final class Cache {
     for user in changes.unblocked { directChat(with: user)?.expect(blocked: false) }
     for user in changes.blocked { directChat(with: user)?.expect(blocked: true) }
     for contact in changes.contacts {
-      contacts[contact.user] = contact.off ? nil : .string(contact.name)
+      contacts[contact.user] = contact.off ? nil : contact.name
       if let chat = directChat(with: contact.user) { context.changed(chat.id, row: true) }
     }
     if let next = changes.settings { settings = next }

@@ -103,7 +103,7 @@ private func hasShape(_ row: JSON, for path: [String]) -> Bool {
   case "user", "device": String(jsonValue: row) != nil
   case "attempt", "skew": Int(jsonValue: row) != nil
   case "cursor", "contacts", "listing", "settings", "status", "action", "push", "logout", "range": object != nil
-  case "tenant", "encrypted", "drafts", "threads", "thread": object != nil
+  case "tenant", "encrypted", "drafts", "threads", "thread", "contact": object != nil
   case "chat": object?.get("summary") as JSONObject? != nil
   case "outbox": path.last.flatMap { Int($0) } != nil && object?.get("frame", or: JSONObject()).type.isEmpty == false
   default: row != .null
