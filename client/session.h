@@ -8,10 +8,11 @@
  * Receiving. The inbox_seq of each entry must be one above the cursor. An entry with a lower inbox_seq is a duplicate
  * and is dropped. A higher inbox_seq reveals a gap: the session reconnects, and the server resends everything after the
  * cursor. The owner receives each (era, chat, seq) once. An entry counts as stored when the `message` callback returns.
- * Acks are cumulative. They go with another request, or else after CLIENT_ACK_ENTRIES entries or CLIENT_ACK_MS. The
- * user's own messages cause no receipt, so their ack waits for CLIENT_ACK_OWN_MS. If the newest entry is lost, no
- * later entry reveals the gap, so each pong carries the server's newest inbox_seq. If two pongs in a row are ahead of
- * the cursor and the cursor has not moved, the session treats that as a gap too.
+ * Acks are cumulative. They go with another request, or else after CLIENT_ACK_ENTRIES entries or CLIENT_ACK_MS. Quiet
+ * entries cause no receipt or push notification, so their ack waits for CLIENT_ACK_QUIET_MS: the user's own messages,
+ * reactions, pins, and edits that do not end a stream. If the newest entry is lost, no later entry reveals the gap, so
+ * each pong carries the server's newest inbox_seq. If two pongs in a row are ahead of the cursor and the cursor has not
+ * moved, the session treats that as a gap too.
  *
  * Channels. A subscriber's inbox receives notices about a channel, but not its posts. The posts of an open channel
  * arrive as `posts` events. The session passes the posts to the `message` callback, once and in order, and fetches
@@ -41,7 +42,7 @@
 #define CLIENT_BACKOFF_BASE_MS 200
 #define CLIENT_BACKOFF_CAP_MS 10000
 #define CLIENT_ACK_MS 50
-#define CLIENT_ACK_OWN_MS 5000
+#define CLIENT_ACK_QUIET_MS 5000
 #define CLIENT_ACK_ENTRIES 32
 /* Timeout for each of these steps: opening the connection, receiving the welcome, and receiving any data after a
  * request was sent. */

@@ -111,13 +111,22 @@ static void on_welcome(client_session *s, const Client__Welcome *welcome)
     }
 }
 
+static bool is_quiet(const client_session *s, const Client__Message *m)
+{
+    if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT) {
+        return s->user != NULL && strcmp(m->sender, s->user) == 0;
+    }
+    return m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_REACTED || m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_PINNED ||
+           (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED && !m->ends_stream);
+}
+
 static void schedule_ack(client_session *s, const Client__Message *m, mesh_ms now)
 {
-    if (m->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT || !s->user || strcmp(m->sender, s->user) != 0) {
+    if (!is_quiet(s, m)) {
         s->urgent_upto = m->inbox_seq;
     }
     if (s->cursor.inbox_seq - s->acked < CLIENT_ACK_ENTRIES) {
-        s->ack_at = mesh_earlier(s->ack_at, now + (s->urgent_upto > s->acked ? CLIENT_ACK_MS : CLIENT_ACK_OWN_MS));
+        s->ack_at = mesh_earlier(s->ack_at, now + (s->urgent_upto > s->acked ? CLIENT_ACK_MS : CLIENT_ACK_QUIET_MS));
     } else if (s->ack_in_turn) {
         s->ack_at = now;
     } else {

@@ -65,7 +65,7 @@ struct client_session {
     uint64_t ping_id; /* ID of the ping in flight; 0 if none */
     char *user;       /* the user's ID; NULL before the first welcome */
     uint64_t acked;
-    uint64_t urgent_upto; /* inbox_seq of the newest entry that is not the user's own message */
+    uint64_t urgent_upto; /* inbox_seq of the newest entry that is not quiet (session.h) */
     uint64_t ack_max;     /* highest inbox_seq that may be acknowledged (client_session_ack_up_to) */
     uint32_t stop_code;
     bool is_suspended; /* the last rejected hello got FAULT_SUSPENDED */

@@ -31,7 +31,7 @@ const WELCOME_MS = 10000;
 // Timeout for `welcome` while the server's disk is full, because the server delays `welcome` until there is space.
 const FULL_WELCOME_MS = 120000;
 const ACK_MS = 50;
-const ACK_OWN_MS = 5000; // the user's own messages cause no receipt, so their ack can wait longer for another request
+const ACK_QUIET_MS = 5000;
 const ACK_ENTRIES = 32;
 const REFRESH_MS = 60000; // a token is refreshed this long before it expires
 // Heartbeat timing. After `quiet` ms without data, the client sends a ping. If no data arrives within another
@@ -77,7 +77,7 @@ export class Session {
   #acked = 0;
   #ackAt = Infinity;
   #ackSharesFrom = 0; // from this time on, a pending ack goes with any other request
-  #urgentUpto = 0; // the inbox_seq of the newest entry whose ack must not wait for ACK_OWN_MS
+  #urgentUpto = 0; // the inbox_seq of the newest entry whose ack must not wait for ACK_QUIET_MS
   #isSocket = false;
   #welcomedUser = '';
   #helloToken = '';
@@ -611,8 +611,7 @@ export class Session {
     if (!frame.inboxSeq || !at || frame.era !== at.era) return;
     if (this.#seenHere === 0) this.#acked = frame.inboxSeq - 1; // `hello` has acknowledged the earlier entries
     this.#seenHere = Math.max(this.#seenHere, frame.inboxSeq);
-    const isOwn = frame.kind === 'text' && frame.sender === this.#welcomedUser;
-    if (!isOwn || !this.#isSocket) this.#urgentUpto = this.#seenHere;
+    if (!this.#isQuiet(frame) || !this.#isSocket) this.#urgentUpto = this.#seenHere;
     this.#wantAck(now);
     // Ignore a duplicate. The server resends an entry that arrived on the previous connection but was not persisted
     // before the reconnect.
@@ -621,6 +620,15 @@ export class Session {
     if (frame.inboxSeq !== at.inboxSeq + 1) return this.#retry(now);
     at.inboxSeq = frame.inboxSeq;
     this.#actions.push({ do: 'inbox', frame });
+  }
+
+  /**
+   * A quiet entry causes no receipt or push notification, so its ack can wait for another request.
+   * @param {Frame} frame
+   */
+  #isQuiet({ kind, sender, endsStream }) {
+    if (kind === 'text') return sender === this.#welcomedUser;
+    return kind === 'reacted' || kind === 'pinned' || (kind === 'edited' && !endsStream);
   }
 
   /** @param {Frame} frame */
@@ -634,7 +642,7 @@ export class Session {
   /** @param {number} now */
   #wantAck(now) {
     if (!this.#hasAck()) return;
-    const delay = this.#urgentUpto > this.#acked ? ACK_MS : ACK_OWN_MS;
+    const delay = this.#urgentUpto > this.#acked ? ACK_MS : ACK_QUIET_MS;
     this.#ackAt = this.#ackable() - this.#acked >= ACK_ENTRIES ? now : Math.min(this.#ackAt, now + delay);
   }
   #hasAck() {

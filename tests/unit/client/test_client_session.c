@@ -314,8 +314,33 @@ TEST_WITH(ack_of_an_own_message_waits_longer, client_steps_setup, client_teardow
     event.body_case = CLIENT__EVENT__BODY_MESSAGE;
     event.message = &own;
     input(f, &event);
-    assert_int_equal(client_session_turn(f->s, f->now), f->now + CLIENT_ACK_OWN_MS);
+    assert_int_equal(client_session_turn(f->s, f->now), f->now + CLIENT_ACK_QUIET_MS);
     client_steps_message(f, 2, "a", 2);
+    assert_int_equal(client_session_turn(f->s, f->now), f->now + CLIENT_ACK_MS);
+}
+
+TEST_WITH(ack_of_reactions_pins_and_edits_waits_until_a_stream_ends, client_steps_setup, client_teardown)
+{
+    const Client__EntryKind kinds[] = { CLIENT__ENTRY_KIND__ENTRY_KIND_REACTED, CLIENT__ENTRY_KIND__ENTRY_KIND_PINNED,
+                                        CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED };
+    fixture *f = *state;
+    dial_and_welcome(f);
+    client_steps_resync(f, ERA, 0);
+    Client__Message change = CLIENT__MESSAGE__INIT;
+    change.era = ERA;
+    change.sender = "other";
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_MESSAGE;
+    event.message = &change;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        change.kind = kinds[i];
+        change.inbox_seq = ++change.seq;
+        input(f, &event);
+        assert_int_equal(client_session_turn(f->s, f->now), f->now + CLIENT_ACK_QUIET_MS);
+    }
+    change.ends_stream = true;
+    change.inbox_seq = ++change.seq;
+    input(f, &event);
     assert_int_equal(client_session_turn(f->s, f->now), f->now + CLIENT_ACK_MS);
 }
 

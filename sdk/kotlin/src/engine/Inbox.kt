@@ -3,7 +3,7 @@ package parley.engine
 import parley.*
 
 private const val ACK_MS = 50L
-private const val ACK_OWN_MS = 5_000L // the user's own messages cause no receipt, so their ack can wait for a request
+private const val ACK_QUIET_MS = 5_000L
 private const val ACK_ENTRIES = 32
 
 /** The device's cursor, and when to acknowledge it (docs/reference/protocol.md). */
@@ -30,7 +30,7 @@ internal class Inbox(private val context: Context, var cursor: SyncCursor?, onAc
     fun advance(entry: Message) {
         move(entry.era, entry.inboxSeq, stateSeq)
         unacked++
-        alarm.setWithin(if (entry.kind == EntryKind.TEXT && entry.sender == context.user) ACK_OWN_MS else ACK_MS)
+        alarm.setWithin(if (isQuiet(entry)) ACK_QUIET_MS else ACK_MS)
     }
 
     /** Returns false for changes that the device already has. */
@@ -46,6 +46,14 @@ internal class Inbox(private val context: Context, var cursor: SyncCursor?, onAc
         forgetAck()
         sharesFrom = context.now + ACK_MS
         return AckRequest(inboxSeq = next - 1)
+    }
+
+    /** A quiet entry causes no receipt or push notification, so its ack can wait for another request. */
+    private fun isQuiet(entry: Message) = when (entry.kind) {
+        EntryKind.TEXT -> entry.sender == context.user
+        EntryKind.EDITED -> !entry.endsStream
+        EntryKind.REACTED, EntryKind.PINNED -> true
+        else -> false
     }
 
     private fun move(era: String, inboxSeq: Long, stateSeq: Long) {

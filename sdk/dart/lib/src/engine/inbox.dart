@@ -2,7 +2,7 @@ import '../models.g.dart';
 import 'context.dart';
 
 const _ackMs = 50;
-const _ackOwnMs = 5000; // the user's own messages cause no receipt, so their ack can wait for another request
+const _ackQuietMs = 5000;
 const _ackEntries = 32;
 
 /// The device's cursor, and when to acknowledge it (docs/reference/protocol.md).
@@ -32,7 +32,7 @@ final class Inbox {
   void advance(Message entry) {
     _move(entry.era, entry.inboxSeq, cursor!.stateSeq);
     _unacked++;
-    _alarm.setWithin(entry.kind == EntryKind.text && entry.sender == _context.user ? _ackOwnMs : _ackMs);
+    _alarm.setWithin(_isQuiet(entry) ? _ackQuietMs : _ackMs);
   }
 
   /// Returns false for changes that the device already has.
@@ -49,6 +49,14 @@ final class Inbox {
     _sharesFrom = _context.now + _ackMs;
     return AckRequest(inboxSeq: cursor!.inboxSeq);
   }
+
+  /// A quiet entry causes no receipt or push notification, so its ack can wait for another request.
+  bool _isQuiet(Message entry) => switch (entry.kind) {
+    EntryKind.text => entry.sender == _context.user,
+    EntryKind.edited => !entry.endsStream,
+    EntryKind.reacted || EntryKind.pinned => true,
+    _ => false,
+  };
 
   void _move(String era, int inboxSeq, int stateSeq) {
     cursor = SyncCursor(era: era, inboxSeq: inboxSeq, stateSeq: stateSeq);

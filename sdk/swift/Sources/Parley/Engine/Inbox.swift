@@ -1,5 +1,5 @@
 private let ackMs = 50
-private let ackOwnMs = 5000  // the user's own messages cause no receipt, so their ack can wait for another request
+private let ackQuietMs = 5000
 private let ackEntries = 32
 
 /// The device's cursor, and when to acknowledge it (docs/reference/protocol.md).
@@ -33,7 +33,7 @@ final class Inbox {
   func advance(past entry: Message) {
     move(to: SyncCursor(era: entry.era, inboxSeq: entry.inboxSeq, stateSeq: cursor?.stateSeq))
     unacked += 1
-    alarm.set(within: entry.kind == .text && entry.sender == context.user ? ackOwnMs : ackMs)
+    alarm.set(within: isQuiet(entry) ? ackQuietMs : ackMs)
   }
 
   /// Returns false for changes that the device already has.
@@ -49,6 +49,16 @@ final class Inbox {
     forgetAck()
     sharesFrom = context.now + ackMs
     return AckRequest(inboxSeq: cursor?.inboxSeq)
+  }
+
+  /// A quiet entry causes no receipt or push notification, so its ack can wait for another request.
+  private func isQuiet(_ entry: Message) -> Bool {
+    switch entry.kind {
+    case .text: entry.sender == context.user
+    case .edited: !entry.endsStream
+    case .reacted, .pinned: true
+    default: false
+    }
   }
 
   private func move(to next: SyncCursor) {
