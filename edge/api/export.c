@@ -1,51 +1,39 @@
 /* Handler for `user.export`. Builds each page from a series of store reads. */
 #include "edge/api/export.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "edge/api/export_walk.h"
+#include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
-#include "edge/upstream/multi_step.h"
+#include "edge/upstream/read_series.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+
+#define LIST_CHATS 40 /* chats per read of the user's chats; a store of release 1.5.0 returns one */
 
 /* ---- the page ---- */
 
-struct edge_export_page {
-    uint64_t id; /* ID of the client's request */
+/* The progress of one request. Everything that it points to is in the arena of its series. */
+typedef struct export_page {
+    edge_read_series *series;
     mesh_arena *arena;
+    char *user;            /* with the tenant */
+    edge_export_cursor at; /* the position of the awaited read */
+
+    Mesh__UserChatPage chats; /* the listed chats that follow at.chat */
+    size_t requested_reads;   /* how many of their first reads have been sent ahead */
+    size_t started_chats;
+
     Client__Exported page;
     size_t capacity;         /* capacity of page.messages */
     size_t records_capacity; /* capacity of page.records->chats */
     size_t bytes;
     size_t elements; /* of page.records */
-};
+} export_page;
 
-void edge_export_drop(edge_session *s)
-{
-    if (s->export_page != NULL) {
-        mesh_arena_destroy(&s->export_page->arena);
-        free(s->export_page);
-        s->export_page = NULL;
-    }
-}
-
-static struct edge_export_page *page_of(edge_session *s, uint64_t id)
-{
-    if (s->export_page != NULL && s->export_page->id != id) {
-        edge_export_drop(s);
-    }
-    if (s->export_page == NULL) {
-        s->export_page = mesh_alloc(sizeof *s->export_page);
-        *s->export_page = (struct edge_export_page){ .id = id, .arena = mesh_arena_new() };
-        client__exported__init(&s->export_page->page);
-    }
-    return s->export_page;
-}
-
-static void add_records(struct edge_export_page *to, Client__ChatRecordList *from)
+static void add_records(export_page *to, Client__ChatRecordList *from)
 {
     Client__ChatRecordList *list = to->page.records;
     if (list == NULL) {
@@ -66,18 +54,13 @@ static void add_records(struct edge_export_page *to, Client__ChatRecordList *fro
 
 /* Appends a deep copy of part to the page, which outlives the store's response. Returns false if part is too large to
  * copy. */
-static bool add(struct edge_export_page *to, const Client__Exported *part)
+static bool add(export_page *to, const Client__Exported *part)
 {
-    mesh_buf packed = { 0 };
-    ProtobufCMessage *copy;
-    mesh_wire_pack(part, &packed);
-    mesh_err err = mesh_wire_unpack(&client__exported__descriptor, mesh_buf_slice(&packed), to->arena, &copy);
-    to->bytes += packed.size;
-    mesh_buf_fini(&packed);
-    if (err != MESH_OK) {
+    const Client__Exported *from = edge_read_series_copy(to->series, part);
+    if (from == NULL) {
         return false;
     }
-    const Client__Exported *from = (const Client__Exported *)copy;
+    to->bytes += mesh_wire_size(from);
     size_t n = to->page.n_messages + from->n_messages;
     if (n > to->capacity) {
         Client__Message **all = mesh_arena_alloc(to->arena, 2 * n * sizeof *all);
@@ -102,94 +85,172 @@ static bool add(struct edge_export_page *to, const Client__Exported *part)
     return true;
 }
 
-static bool is_full(const struct edge_export_page *e, const edge_export_cursor *next)
+static bool is_full(const export_page *e)
 {
-    return next->stage == EDGE_EXPORT_END || next->stage == EDGE_EXPORT_STATE ||
+    return e->at.stage == EDGE_EXPORT_END || e->at.stage == EDGE_EXPORT_STATE ||
            e->page.n_messages >= EDGE_EXPORT_MESSAGES || e->bytes >= EDGE_EXPORT_BYTES ||
            e->elements >= EDGE_EXPORT_RECORDS_MAX;
 }
-
-/* ---- store reads ---- */
-
-static edge_on_response on_response;
-
-/* Sends the store read for the export position `at`. `first` is true for the first read of a page. A later read of the
- * page is not sent if the router is down or the shard is overloaded; the function then returns false. */
-static bool ask(const edge_ctx *ctx, Client__UserExport *export, const edge_export_cursor *at, bool first)
-{
-    Client__Request request = CLIENT__REQUEST__INIT;
-    request.body_case = CLIENT__REQUEST__BODY_USER_EXPORT;
-    request.user_export = export;
-    Mesh__Msg msg;
-    Mesh__Msg__BodyCase answer =
-        edge_export_walk_request(ctx->turn->arena, edge_upstream_qualify_user(ctx, export->user), at, &msg);
-    if (first) {
-        edge_multi_step_start(ctx, &request, &msg, msg.key, answer, on_response);
-        return true;
-    }
-    return edge_multi_step_continue(ctx, &request, &msg, msg.key, answer, on_response);
-}
-
-void edge_export_take(const edge_ctx *ctx, const Client__UserExport *request)
-{
-    edge_export_cursor at;
-    Client__UserExport export = *request;
-    bool valid = mesh_id_user_valid(request->user);
-    if (!valid || !edge_export_walk_parse(request->after, &at)) {
-        edge_upstream_invalid(ctx, valid ? "after: must be the `next` value of a previous page"
-                                         : edge_field_check_user(ctx, "user", request->user));
-        return;
-    }
-    (void)ask(ctx, &export, &at, true);
-}
-
-/* ---- responses ---- */
 
 static bool is_empty(const Client__Exported *page)
 {
     return page->state == NULL && page->records == NULL && page->n_messages == 0;
 }
 
-static void put(const edge_ctx *ctx, Client__Exported *page, char *user, char *next)
+static void respond(const edge_ctx *ctx, const export_page *e, Client__Exported *page)
 {
     Client__Event event = CLIENT__EVENT__INIT;
-    page->user = user;
-    page->next = next;
+    page->user = edge_client_event_bare(e->user);
+    page->next = edge_export_walk_format(ctx->turn->arena, &e->at);
     event.body_case = CLIENT__EVENT__BODY_USER_EXPORT;
     event.user_export = page;
     edge_ctx_reply(ctx, &event);
-    edge_export_drop(ctx->session);
 }
 
-static bool on_response(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved)
+/* ---- store reads ---- */
+
+static Mesh__Msg__BodyCase build_read(const edge_ctx *ctx, const export_page *e, const edge_export_cursor *at,
+                                      Mesh__Msg *msg)
 {
-    const Client__UserExport *request = edge_multi_step_request(ctx, saved)->user_export;
-    const char *user = edge_upstream_qualify_user(ctx, request->user);
-    edge_export_cursor next;
-    Client__Exported part;
-    struct edge_export_page *whole = page_of(ctx->session, ctx->id);
-    bool good = edge_export_walk_parse(request->after, &next) &&
-                edge_export_walk_advance(ctx->turn->arena, user, answer, &next, &part);
-    char *text = edge_export_walk_format(ctx->turn->arena, &next);
-    if (good && (is_empty(&part) || add(whole, &part))) {
-        Client__UserExport on = *request;
-        on.after = text;
-        if (is_full(whole, &next) || ctx->turn->now.mono >= ctx->session->opened_at + EDGE_EXPORT_MS ||
-            !ask(ctx, &on, &next, false)) {
-            put(ctx, &whole->page, request->user, text);
+    const Mesh__Msg__BodyCase answer = edge_export_walk_request(ctx->turn->arena, e->user, at, msg);
+    if (at->stage == EDGE_EXPORT_NEXT_CHAT) {
+        msg->user_chats->limit = LIST_CHATS;
+    }
+    return answer;
+}
+
+/* Each chat starts with a read of its records, if the cluster has them, and one of its history. */
+static size_t reads_per_chat(const export_page *e)
+{
+    return e->chats.has_records ? 2 : 1;
+}
+
+static void read_ahead(const edge_ctx *ctx, export_page *e)
+{
+    const size_t finished = e->started_chats - mesh_min(e->started_chats, 1);
+    size_t depth = edge_read_series_depth(finished, e->page.n_messages, EDGE_EXPORT_MESSAGES);
+    depth = mesh_min(depth, edge_read_series_depth(finished, e->bytes, EDGE_EXPORT_BYTES));
+    depth = mesh_min(depth, edge_read_series_depth(finished, e->elements, EDGE_EXPORT_RECORDS_MAX));
+    const size_t per_chat = reads_per_chat(e);
+    for (; e->requested_reads < mesh_min(depth, e->chats.n_chats) * per_chat; e->requested_reads++) {
+        edge_export_cursor at = edge_export_walk_enter(&e->chats, e->requested_reads / per_chat);
+        if (e->requested_reads % per_chat == 1) {
+            at.stage = EDGE_EXPORT_HISTORY;
         }
+        Mesh__Msg msg;
+        const Mesh__Msg__BodyCase answer = build_read(ctx, e, &at, &msg);
+        msg.follow_up = true;
+        if (!edge_read_series_send_ahead(ctx, e->series, &msg, msg.key, answer)) {
+            return;
+        }
+    }
+}
+
+/* Moves the cursor into the first listed chat. */
+static void enter_chat(export_page *e)
+{
+    e->at = edge_export_walk_enter(&e->chats, 0);
+    e->chats.chats++;
+    e->chats.n_chats--;
+    e->requested_reads -= mesh_min(e->requested_reads, reads_per_chat(e));
+    e->started_chats++;
+}
+
+/* Awaits the read at the cursor, which may have been sent already. Returns false if the router is down or the shard is
+ * overloaded. */
+static bool read_next(const edge_ctx *ctx, export_page *e)
+{
+    if (e->at.stage == EDGE_EXPORT_NEXT_CHAT && e->chats.n_chats > 0) {
+        enter_chat(e);
+    }
+    Mesh__Msg msg;
+    const Mesh__Msg__BodyCase answer = build_read(ctx, e, &e->at, &msg);
+    msg.follow_up = true;
+    if (!edge_read_series_claim(ctx, e->series, msg.key, answer)) {
+        mesh_fault refused;
+        edge_request *r =
+            edge_pending_send(ctx->turn, ctx->core, ctx->session, ctx->id, &msg, msg.key, answer, &refused);
+        if (r == NULL) {
+            return false;
+        }
+        edge_read_series_await(e->series, r);
+    }
+    read_ahead(ctx, e);
+    return true;
+}
+
+/* ---- responses ---- */
+
+static void read_or_respond(const edge_ctx *ctx, export_page *e)
+{
+    if (is_full(e) || ctx->turn->now.mono >= ctx->session->opened_at + EDGE_EXPORT_MS || !read_next(ctx, e)) {
+        respond(ctx, e, &e->page);
+    }
+}
+
+/* Keeps a list of chats and enters the first. Returns false for any other response. */
+static bool take_chats(export_page *e, const Mesh__Msg *response)
+{
+    if (response->body_case != MESH__MSG__BODY_USER_CHAT_PAGE || response->user_chat_page->n_chats == 0) {
+        return false;
+    }
+    const Mesh__UserChatPage *chats = edge_read_series_copy(e->series, response->user_chat_page);
+    if (chats == NULL) {
+        return false;
+    }
+    e->chats = *chats;
+    enter_chat(e);
+    return true;
+}
+
+static bool on_response(const edge_ctx *ctx, void *arg, const Mesh__Msg *response)
+{
+    export_page *e = arg;
+    if (take_chats(e, response)) {
+        read_or_respond(ctx, e);
+        return true;
+    }
+    edge_export_cursor next = e->at;
+    Client__Exported part;
+    const bool good = edge_export_walk_advance(ctx->turn->arena, e->user, response, &next, &part);
+    if (good && (is_empty(&part) || add(e, &part))) {
+        e->at = next;
+        read_or_respond(ctx, e);
         return true;
     }
     /* This read failed, or its result did not fit in the page. If the page already has results from earlier reads,
      * respond with that page. Its cursor makes the next page repeat this read. */
-    if (!is_empty(&whole->page)) {
-        put(ctx, &whole->page, request->user, request->after);
+    if (!is_empty(&e->page)) {
+        respond(ctx, e, &e->page);
         return true;
     }
     if (good) {
-        put(ctx, &part, request->user, text);
-    } else {
-        edge_export_drop(ctx->session);
+        e->at = next;
+        respond(ctx, e, &part);
     }
     return good;
+}
+
+void edge_export_take(const edge_ctx *ctx, const Client__UserExport *request)
+{
+    static const edge_read_series_type type = { .on_response = on_response, .state_size = sizeof(export_page) };
+    edge_export_cursor at;
+    bool valid = mesh_id_user_valid(request->user);
+    if (!valid || !edge_export_walk_parse(request->after, &at)) {
+        edge_upstream_invalid(ctx, valid ? "after: must be the `next` value of a previous page"
+                                         : edge_field_check_user(ctx, "user", request->user));
+        return;
+    }
+    edge_read_series *series = edge_read_series_new(&type);
+    export_page *e = edge_read_series_state(series);
+    *e = (export_page){ .series = series, .arena = edge_read_series_arena(series), .at = at };
+    e->user = mesh_arena_strdup(e->arena, edge_upstream_qualify_user(ctx, request->user));
+    client__exported__init(&e->page);
+    Mesh__Msg msg;
+    const Mesh__Msg__BodyCase answer = build_read(ctx, e, &at, &msg);
+    edge_request *r = edge_upstream(ctx, &msg, msg.key, answer);
+    if (r != NULL) {
+        edge_read_series_await(series, r);
+    }
+    edge_read_series_release(&series);
 }

@@ -151,13 +151,14 @@ static void take_state(mesh_arena *arena, const Mesh__StatePage *page, edge_expo
                          : (edge_export_cursor){ .stage = EDGE_EXPORT_NEXT_CHAT };
 }
 
-static void take_next_chat(const Mesh__UserChatPage *page, edge_export_cursor *at)
+edge_export_cursor edge_export_walk_enter(const Mesh__UserChatPage *page, size_t i)
 {
-    *at = (edge_export_cursor){ .stage = EDGE_EXPORT_END };
-    if (page->n_chats > 0) {
-        at->stage = page->has_records ? EDGE_EXPORT_RECORDS : EDGE_EXPORT_HISTORY;
-        (void)snprintf(at->chat, sizeof at->chat, "%s", edge_client_event_bare(page->chats[0]->chat));
+    edge_export_cursor at = { .stage = EDGE_EXPORT_END };
+    if (i < page->n_chats) {
+        at.stage = page->has_records ? EDGE_EXPORT_RECORDS : EDGE_EXPORT_HISTORY;
+        (void)snprintf(at.chat, sizeof at.chat, "%s", edge_client_event_bare(page->chats[i]->chat));
     }
+    return at;
 }
 
 static void take_records(mesh_arena *arena, const Mesh__ChatRecords *records, edge_export_cursor *at,
@@ -206,7 +207,7 @@ bool edge_export_walk_advance(mesh_arena *arena, const char *user, const Mesh__M
     } else if (at->stage == EDGE_EXPORT_STATE) {
         take_state(arena, response->state_page, at, part);
     } else if (at->stage == EDGE_EXPORT_NEXT_CHAT) {
-        take_next_chat(response->user_chat_page, at);
+        *at = edge_export_walk_enter(response->user_chat_page, 0);
     } else if (at->stage == EDGE_EXPORT_RECORDS) {
         take_records(arena, response->chat_records, at, part);
     } else {

@@ -46,9 +46,11 @@ char *edge_export_walk_format(mesh_arena *arena, const edge_export_cursor *at);
  * end. Returns the type of a successful response. */
 Mesh__Msg__BodyCase edge_export_walk_request(mesh_arena *arena, const char *user, const edge_export_cursor *at,
                                              Mesh__Msg *msg);
-/* Converts the response to that read into `part`, which may stay empty, and advances the cursor. `part` borrows from
- * `response`, whose entries are redacted in place. Returns false, and leaves the cursor unchanged, if the read failed.
- * The export is complete only when the cursor has reached the end. */
+/* Returns the position at the start of page->chats[i], or the end if there is no such chat. */
+edge_export_cursor edge_export_walk_enter(const Mesh__UserChatPage *page, size_t i);
+/* Converts the response to the read at `at` into `part`, which may stay empty, and advances the cursor. `part` borrows
+ * from `response`, whose entries are redacted in place. Returns false, and leaves the cursor unchanged, if the read
+ * failed. The export is complete only when the cursor has reached the end. */
 MESH_MUST bool edge_export_walk_advance(mesh_arena *arena, const char *user, const Mesh__Msg *response,
                                         edge_export_cursor *at, Client__Exported *part);
 

@@ -24,6 +24,7 @@
 #include "edge/session/core_state.h"
 #include "edge/session/user_ban.h"
 #include "edge/upstream/pending.h"
+#include "edge/upstream/read_series.h"
 #include "edge/upstream/target.h"
 #include "mesh/base/alloc.h"
 #include "mesh/wire/fault.h"
@@ -411,6 +412,15 @@ static void cancel_unsent(const mesh_turn *turn, edge_core *core, edge_request *
     edge_session_unanswered(turn, core, s, id);
 }
 
+/* Passes the response to the series or the callback of r. Returns a response that is still unhandled, or NULL. */
+static const Mesh__Msg *run_handler(const edge_ctx *ctx, const edge_request *r, const Mesh__Msg *msg)
+{
+    if (r->series != NULL) {
+        return edge_read_series_take(ctx, r, msg);
+    }
+    return r->on_response != NULL && r->on_response(ctx, msg, mesh_buf_slice(&r->saved)) ? NULL : msg;
+}
+
 /* Removes the pending request r and handles its response msg. `size` is the encoded size of msg. */
 static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg, size_t size)
 {
@@ -419,6 +429,7 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
     /* Copy r and free it before running its callback, because the callback may send requests or close the session. */
     edge_request done = *r;
     r->saved = (mesh_buf){ 0 };
+    r->series = NULL;
     if (!fault || (msg->fault->code != FAULT_BUSY && msg->fault->code != FAULT_UNAVAILABLE)) {
         edge_pending_served(turn, core, r, msg);
     }
@@ -433,12 +444,12 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
         if (!done.uncharged) {
             edge_rate_user_charge_response(turn, core, ctx.session, msg, size);
         }
-        bool handled = done.on_response != NULL && done.on_response(&ctx, msg, mesh_buf_slice(&done.saved));
-        if (!handled &&
-            (msg->body_case == MESH__MSG__BODY_MEMBER_LIST || msg->body_case == MESH__MSG__BODY_CHAT_LIST)) {
-            edge_profiles_complete(&ctx, msg, put_answer);
-        } else if (!handled) {
-            put_answer(&ctx, msg);
+        const Mesh__Msg *answer = run_handler(&ctx, &done, msg);
+        if (answer != NULL &&
+            (answer->body_case == MESH__MSG__BODY_MEMBER_LIST || answer->body_case == MESH__MSG__BODY_CHAT_LIST)) {
+            edge_profiles_complete(&ctx, answer, put_answer);
+        } else if (answer != NULL) {
+            put_answer(&ctx, answer);
         }
     } else if (fault && msg->fault->code == FAULT_BANNED) {
         edge_attach_banned(turn, core, ctx.session, msg->fault->until_ms);
@@ -449,6 +460,7 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
         edge_dispatch_held(turn, core, ctx.session);
     }
     mesh_buf_fini(&done.saved);
+    edge_read_series_release(&done.series);
 }
 
 void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg, size_t size)
@@ -469,7 +481,8 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
         mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
         return;
     }
-    if (!fault && edge_pending_is_read(r->response_type) && edge_sendq_size(&s->queue) > EDGE_SENDQ_MAX) {
+    if (!fault && !r->unclaimed && edge_pending_is_read(r->response_type) &&
+        edge_sendq_size(&s->queue) > EDGE_SENDQ_MAX) {
         edge_pending_postpone(core, r);
         return;
     }
@@ -491,11 +504,12 @@ void edge_response_expire(const mesh_turn *turn, edge_core *core)
         edge_session *s = r->session;
         uint64_t id = r->client_id;
         bool attach = edge_pending_is_attach(r);
+        const bool is_awaited = !r->unclaimed;
         edge_pending_log(r, "expired", FAULT_UNAVAILABLE);
         edge_pending_remove(core, r);
         if (attach) {
             edge_attach_failed(turn, core, s, FAULT_NONE);
-        } else {
+        } else if (is_awaited) {
             edge_pending_release(turn, core, s);
             mesh_stats_add(core->stats, EDGE_METRIC_EXPIRED, 1);
             edge_session_unanswered(turn, core, s, id);
@@ -515,7 +529,9 @@ void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer)
     for (edge_request *r = TAILQ_FIRST(&core->waiting), *next; r != NULL; r = next) {
         next = TAILQ_NEXT(r, age);
         if (r->peer == peer) {
-            lost[n++] = (struct lost){ r->session, r->client_id };
+            if (!r->unclaimed) {
+                lost[n++] = (struct lost){ r->session, r->client_id };
+            }
             edge_pending_log(r, "lost", FAULT_UNAVAILABLE);
             edge_pending_remove(core, r);
         }

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "edge/api/api_audit.h"
-#include "edge/api/export.h"
 #include "edge/api/login.h"
 #include "edge/api/revocation_check.h"
 #include "edge/handler/moderation.h"
@@ -71,7 +70,6 @@ void edge_session_cleanup(edge_core *core, edge_session *s)
     free(s->device);
     free(s->name);
     free(s->page_token);
-    edge_export_drop(s);
     free(s->jti);
     free(s->token_device);
     free(s);

@@ -239,6 +239,14 @@ bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const ed
     return false;
 }
 
+bool edge_rate_tenant_has_spare(const mesh_turn *turn, const edge_session *s)
+{
+    uint32_t ignored;
+    return !has_rate(s) ||
+           edge_token_bucket_has(bucket_of(s), s->tenant->limits[MESH_TENANT_RATE], burst(s->tenant),
+                                 burst(s->tenant) * EDGE_TOKEN_BUCKET_REQUEST / 2, turn->now.mono, &ignored);
+}
+
 void edge_rate_tenant_charge(const edge_session *s, int64_t cost)
 {
     if (has_rate(s)) {

@@ -45,6 +45,8 @@ void edge_rate_tenant_leave(edge_core *core, edge_session *s); /* no effect if s
  * Otherwise sets *after_ms to the retry delay. */
 bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const edge_session *s, int64_t cost,
                           uint32_t *after_ms);
+/* Returns true if the tenant's bucket is at least half full, so that optional work causes no rejections. */
+bool edge_rate_tenant_has_spare(const mesh_turn *turn, const edge_session *s);
 void edge_rate_tenant_charge(const edge_session *s, int64_t cost);
 
 /* Returns the configured limit for the tenant of s; 0 means unlimited. */

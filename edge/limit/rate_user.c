@@ -300,12 +300,16 @@ bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_ses
                                   turn->now.mono, after_ms);
 }
 
+/* The debt must stay above the bucket's floor, below which reads would be free. */
+static int64_t search_debt(const edge_core *core)
+{
+    return core->burst > EDGE_SEARCH_DEBT ? EDGE_SEARCH_DEBT : core->burst - 1;
+}
+
 bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session *s, bool first, uint32_t *after_ms)
 {
     edge_token_bucket *bucket = &rate_of(turn, core, s)->searches;
-    /* The debt must stay above the bucket's floor, below which reads would be free. */
-    int64_t debt = core->burst > EDGE_SEARCH_DEBT ? EDGE_SEARCH_DEBT : core->burst - 1;
-    int64_t need = (first ? EDGE_COST_SEARCH : -debt) * EDGE_TOKEN_BUCKET_REQUEST;
+    int64_t need = (first ? EDGE_COST_SEARCH : -search_debt(core)) * EDGE_TOKEN_BUCKET_REQUEST;
     if (!edge_token_bucket_has(bucket, core->rate, core->burst, need, turn->now.mono, after_ms)) {
         return false;
     }
@@ -319,6 +323,25 @@ void edge_rate_user_charge_search(const mesh_turn *turn, edge_core *core, edge_s
 {
     edge_token_bucket_charge(&rate_of(turn, core, s)->searches, core->burst, cost);
     edge_rate_tenant_charge(s, cost);
+}
+
+bool edge_rate_user_deposit(const mesh_turn *turn, edge_core *core, edge_session *s)
+{
+    /* The balance must also cover the awaited read. Otherwise the deposits would end the search that they serve. */
+    const int64_t need = (2 - search_debt(core)) * EDGE_TOKEN_BUCKET_REQUEST;
+    edge_token_bucket *bucket = &rate_of(turn, core, s)->searches;
+    uint32_t ignored;
+    if (!edge_token_bucket_has(bucket, core->rate, core->burst, need, turn->now.mono, &ignored) ||
+        !edge_rate_tenant_has_spare(turn, s)) {
+        return false;
+    }
+    edge_rate_user_charge_search(turn, core, s, EDGE_TOKEN_BUCKET_REQUEST);
+    return true;
+}
+
+void edge_rate_user_refund(const mesh_turn *turn, edge_core *core, edge_session *s)
+{
+    edge_rate_user_charge_search(turn, core, s, -EDGE_TOKEN_BUCKET_REQUEST);
 }
 
 bool edge_rate_user_compress(const mesh_turn *turn, edge_core *core, const edge_session *s, size_t size)

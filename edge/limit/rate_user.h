@@ -62,6 +62,10 @@ bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_ses
 bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session *s, bool first, uint32_t *after_ms);
 /* Charges that bucket for a further read, once its response has shown the cost. */
 void edge_rate_user_charge_search(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t cost);
+/* Charges that bucket in advance for a read ahead (edge/upstream/read_series.h), at the price of a search's largest
+ * read. Charges nothing and returns false if the user or the tenant cannot spare that. */
+bool edge_rate_user_deposit(const mesh_turn *turn, edge_core *core, edge_session *s);
+void edge_rate_user_refund(const mesh_turn *turn, edge_core *core, edge_session *s); /* returns one deposit */
 /* Charges the compression of `size` bytes to a bucket that limits nothing else. Returns false over the limit. */
 bool edge_rate_user_compress(const mesh_turn *turn, edge_core *core, const edge_session *s, size_t size);
 /* Charges a custom event to the user's event bucket. Over the limit, sets *after_ms and returns false. */

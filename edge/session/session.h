@@ -140,14 +140,13 @@ struct edge_session {
     edge_attach_state attach_state;
     edge_ready ready_state;
     edge_codec_kind codec;
-    struct edge_export_page *export_page; /* the page of `user.export` being built, or NULL */
-    struct edge_http_session *web;        /* state of an HTTP session; NULL for a WebSocket */
-    bool read_resumed;                    /* one of the postponed reads has been sent and awaits its response */
-    bool ack_queued;                      /* the client's latest ack (`acked`) is waiting to be sent to the router */
-    uint8_t ack_repeats;                  /* how often that ack's delay may still be repeated under load */
-    bool active_sent;                     /* whether the user was last reported to the router as active */
-    bool ping_due;                        /* the I/O layer should check that the client is alive */
-    bool close_reported;                  /* close_code was passed to the I/O layer */
+    struct edge_http_session *web; /* state of an HTTP session; NULL for a WebSocket */
+    bool read_resumed;             /* one of the postponed reads has been sent and awaits its response */
+    bool ack_queued;               /* the client's latest ack (`acked`) is waiting to be sent to the router */
+    uint8_t ack_repeats;           /* how often that ack's delay may still be repeated under load */
+    bool active_sent;              /* whether the user was last reported to the router as active */
+    bool ping_due;                 /* the I/O layer should check that the client is alive */
+    bool close_reported;           /* close_code was passed to the I/O layer */
     uint16_t close_code;
 
     uint64_t address;   /* client address (edge_conn_limit_key); 0 exempts it from per-IP limits */

@@ -417,6 +417,9 @@ void edge_pending_remove(edge_core *core, edge_request *r)
     }
     mesh_buf_fini(&r->packed);
     mesh_buf_fini(&r->saved);
+    if (r->series != NULL) {
+        r->release_series(&r->series);
+    }
     free(r);
 }
 

@@ -14,6 +14,8 @@
  * goes down, the callback is not called and the client gets FAULT_UNAVAILABLE. */
 typedef bool edge_on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved);
 
+typedef struct edge_read_series edge_read_series; /* edge/upstream/read_series.h */
+
 struct edge_request {
     uint64_t corr; /* correlation ID; key in core->requests */
     edge_session *session;
@@ -42,6 +44,11 @@ struct edge_request {
     bool postponed;
     bool resumed;   /* a postponed read that is now in flight */
     bool uncharged; /* the response does not count towards the user's rate limit */
+    /* If not NULL, the series gets the response in place of on_response. The request holds a reference to it. */
+    edge_read_series *series;
+    void (*release_series)(edge_read_series **series_p);
+    bool unclaimed;   /* a read ahead that its series does not await yet; the client never learns of its failure */
+    bool has_deposit; /* it was sent as a read ahead */
     TAILQ_ENTRY(edge_request) age;
     TAILQ_ENTRY(edge_request) of_session;
 };

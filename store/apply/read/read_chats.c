@@ -141,8 +141,8 @@ static bool fill_ask(store_fsm *fsm, mesh_arena *arena, const store_user *user, 
     return err == MESH_OK;
 }
 
-/* Responds with the user's first chat whose ID sorts after ask->after. */
-static void read_next_chat(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats *ask, Mesh__Msg *answer)
+/* Responds with the user's first chats whose IDs sort after ask->after. The default limit is one. */
+static void read_next_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats *ask, Mesh__Msg *answer)
 {
     store_key prefix, key;
     Mesh__UserChatPage *page = mesh_arena_alloc(arena, sizeof *page);
@@ -151,14 +151,14 @@ static void read_next_chat(store_fsm *fsm, mesh_arena *arena, const Mesh__UserCh
     store_key_user_chat(&key, fsm->slot, ask->user, ask->after);
     store_scan scan = store_scan_prefix(fsm->kv, &prefix);
     store_scan_after(&scan, store_key_slice(&key));
-    if (store_scan_next(&scan)) {
+    const size_t limit = mesh_min(mesh_max(ask->limit, 1), CHATS_LIMIT);
+    page->chats = mesh_arena_alloc(arena, limit * sizeof *page->chats);
+    while (page->n_chats < limit && store_scan_next(&scan)) {
         mesh_slice id = store_key_rest(scan.key, &prefix);
-        page->chats = mesh_arena_alloc(arena, sizeof *page->chats);
-        page->chats[0] = mesh_arena_alloc(arena, sizeof **page->chats);
-        mesh__head_ask__init(page->chats[0]);
-        page->chats[0]->chat = mesh_arena_alloc(arena, id.size + 1);
-        memcpy(page->chats[0]->chat, id.data, id.size);
-        page->n_chats = 1;
+        Mesh__HeadAsk *chat = page->chats[page->n_chats++] = mesh_arena_alloc(arena, sizeof *chat);
+        mesh__head_ask__init(chat);
+        chat->chat = mesh_arena_alloc(arena, id.size + 1);
+        memcpy(chat->chat, id.data, id.size);
         page->has_records = fsm->level >= STORE_GROUP_LEVEL_V2;
     }
     if (store_scan_close(&scan, MESH_OK) != MESH_OK) {
@@ -279,7 +279,7 @@ void store_read_user_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
         return;
     }
     if (ask->by_id) {
-        read_next_chat(fsm, arena, ask, answer);
+        read_next_chats(fsm, arena, ask, answer);
         return;
     }
     size_t limit = mesh_min(ask->limit == 0 ? CHATS_DEFAULT : ask->limit, CHATS_LIMIT);

@@ -105,6 +105,27 @@ TEST(list_stays_ordered_under_random_appends)
     fixture_destroy(r);
 }
 
+TEST(list_by_id_has_one_chat_unless_it_asks_for_more)
+{
+    harness *r = fixture_ready();
+    for (unsigned n = 1; n <= 5; n++) {
+        append(r, n, 1, "bob");
+    }
+    Mesh__UserChats ask = MESH__USER_CHATS__INIT;
+    MESH_MSG(msg, USER_CHATS, user_chats, &ask);
+    ask.user = msg.key = fixture_qualify(r, "zoe");
+    ask.by_id = true;
+    assert_int_equal(fixture_call(r, &msg)->user_chat_page->n_chats, 1);
+
+    ask.limit = 3;
+    ask.after = fixture_qualify(r, "c1");
+    const Mesh__UserChatPage *page = fixture_call(r, &msg)->user_chat_page;
+    assert_int_equal(page->n_chats, 3);
+    assert_string_equal(page->chats[0]->chat, fixture_qualify(r, "c2"));
+    assert_string_equal(page->chats[2]->chat, fixture_qualify(r, "c4"));
+    fixture_destroy(r);
+}
+
 TEST(cached_lists_are_limited)
 {
     enum { EACH = STORE_USER_CHATS_MAX, LISTS = STORE_RECENT_CHATS_MAX / EACH };
