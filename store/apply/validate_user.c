@@ -183,7 +183,8 @@ static bool are_chats(char *const *chats, size_t n, size_t max)
 bool store_validate_card_ask(const Mesh__Msg *msg)
 {
     const Mesh__CardAsk *m = msg->card_ask;
-    return keyed_user(msg->key, m->user) && are_chats(m->in_chats, m->n_in_chats, MESH_CHAT_LIST_MAX);
+    return keyed_user(msg->key, m->user) && m->latest_chats <= MESH_CHAT_LIST_MAX &&
+           are_chats(m->in_chats, m->n_in_chats, MESH_CHAT_LIST_MAX);
 }
 
 bool store_validate_cards(const Mesh__Msg *msg)

@@ -89,3 +89,23 @@ test('only the 200 latest groups and direct chats count, and channels take no pl
   await group(ann, [gil]);
   await sees(gil, bob, false);
 });
+
+test('a lookup in the latest group does not read all chats of the guest', async () => {
+  const [GROUPS, LOOKUPS] = [100, 20];
+  const [gil, ann, bob] = await Promise.all([newGuest(), person(), person()]);
+  await Promise.all(Array.from({ length: GROUPS }, () => group(bob, [gil])));
+  await group(ann, [gil]);
+  await until('all chats have arrived', async () => (await gil.call('chats', { limit: GROUPS })).has_more);
+  const work = async () => {
+    const [, first, second] = await cluster.metric(
+      /^parley_store_work_total\S* (\d+)$.*^parley_store_work_total\S* (\d+)$/ms,
+    );
+    return Number(first) + Number(second);
+  };
+  // Deliveries can add work for a while.
+  await until('the lookups cost less than a unit per group', async () => {
+    const before = await work();
+    for (let i = 0; i < LOOKUPS; i++) assert.equal((await gil.call('card', { user: ann.id })).user, ann.id);
+    return (await work()) - before < LOOKUPS * GROUPS;
+  });
+});

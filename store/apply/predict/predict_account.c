@@ -42,7 +42,7 @@ void store_predict_account_card(store_prediction *p, const Mesh__Msg *msg)
         user_row(p, ask->user, store_key_large_avatar);
     }
     mesh_slot slot;
-    if ((ask->latest_chats || ask->n_in_chats > 0) && store_prediction_owns(p, ask->user, &slot)) {
+    if ((ask->latest_chats > 0 || ask->n_in_chats > 0) && store_prediction_owns(p, ask->user, &slot)) {
         store_key chats;
         store_key_user_chats(&chats, slot, ask->user);
         store_prediction_prefix(p, &chats);

@@ -5,7 +5,6 @@
  * rows, so the cost does not depend on the number of shards. */
 #include <string.h>
 
-#include "mesh/msg/chat_list.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/account.h"
@@ -26,7 +25,7 @@ static mesh_err is_member(store_fsm *fsm, mesh_arena *arena, const store_user *u
     return err;
 }
 
-static mesh_err list_latest_chats(store_fsm *fsm, mesh_arena *arena, store_user *user, Mesh__Card *card)
+static mesh_err list_latest_chats(store_fsm *fsm, mesh_arena *arena, store_user *user, size_t limit, Mesh__Card *card)
 {
     mesh_err err = store_read_load_recent(fsm, arena, user);
     if (err != MESH_OK) {
@@ -34,8 +33,8 @@ static mesh_err list_latest_chats(store_fsm *fsm, mesh_arena *arena, store_user 
     }
     store_recent_chat *all = mesh_arena_alloc_uninit(arena, LATEST_SCAN * sizeof *all);
     const size_t n = store_recent_page(user->recent, 0, all, LATEST_SCAN);
-    card->latest_chats = mesh_arena_alloc(arena, MESH_CHAT_LIST_MAX * sizeof *card->latest_chats);
-    for (size_t i = 0; i < n && card->n_latest_chats < MESH_CHAT_LIST_MAX && err == MESH_OK; i++) {
+    card->latest_chats = mesh_arena_alloc(arena, limit * sizeof *card->latest_chats);
+    for (size_t i = 0; i < n && card->n_latest_chats < limit && err == MESH_OK; i++) {
         bool is_in;
         err = is_member(fsm, arena, user, all[i].chat, &is_in);
         if (is_in) {
@@ -74,8 +73,8 @@ void store_read_card(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Me
     if (err == MESH_OK && card != NULL && ask->large) {
         err = store_large_avatar_read(fsm, arena, card);
     }
-    if (err == MESH_OK && card != NULL && ask->latest_chats) {
-        err = list_latest_chats(fsm, arena, user, card);
+    if (err == MESH_OK && card != NULL && ask->latest_chats > 0) {
+        err = list_latest_chats(fsm, arena, user, ask->latest_chats, card);
     }
     if (err == MESH_OK && card != NULL && ask->check_unused) {
         bool unused;

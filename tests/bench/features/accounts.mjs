@@ -44,7 +44,7 @@ export default [
   },
   {
     name: 'guest',
-    sizes: [10, 200],
+    sizes: [10, 190],
     unit: 'groups',
     settings: () => ({ CLUSTER_USERS: 'known' }),
     async run(site, size) {
@@ -55,7 +55,9 @@ export default [
         await site.backend('user.set', { user: userOf(i) });
         await site.group(['gil', userOf(i)]);
       });
-      await site.measure('`card`, a member', 50, (i) => site.call(guest, 'card', { user: userOf(i % size) }));
+      await site.group(['gil']);
+      await site.measure('`card`, in the latest group', 50, () => site.call(guest, 'card', { user: 'ann' }));
+      await site.measure('`card`, in any group', 50, (i) => site.call(guest, 'card', { user: userOf(i % size) }));
       await site.measure('`card`, a stranger', 50, () => site.server.call(guest, 'card', { user: 'stranger' }));
     },
   },
