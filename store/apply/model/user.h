@@ -138,6 +138,9 @@ typedef struct store_user {
     uint32_t answered_chats, unanswered_chats;
     /* True if the user has ever received a message request as a result of being added to a chat with an API key. */
     bool assigned_requests;
+    /* A push job has found no pending message request, and none has arrived since. It is not stored, and differs
+     * between replicas. */
+    bool has_no_requests;
     bool name_from_token;     /* the name comes from a token */
     uint32_t name_version;    /* number of name changes */
     uint32_t guest_version;   /* see store/apply/user/guest_mark.h */

@@ -14,6 +14,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/common/tenant_rows.h"
+#include "store/apply/read/read_badge.h"
 #include "store/apply/read/read_preview.h"
 #include "store/apply/user/block_policy.h"
 #include "store/apply/user/followed.h"
@@ -39,6 +40,7 @@ typedef struct unseen_chat { /* a chat with unseen messages */
     uint64_t read_count; /* Entry.count of the last message that the user read or sent */
     uint64_t newest;     /* inbox_seq of the newest message that warrants a notification, or 0 */
     bool silent;         /* no notifications: the user has left the chat, or has yet to accept it from a stranger */
+    bool has_message;    /* the job has counted one of its messages */
     bool encrypted;      /* no preview, not even of a message from before the encryption */
     const Store__UserChatRow *row;
 } unseen_chat;
@@ -54,6 +56,7 @@ typedef struct builder {
     bool has_replies; /* an element of `unseen` has `thread` set */
     /* The number of long messages that is_gone has read for this job. At most STORE_PUSH_REFERENCED. */
     size_t named;
+    uint64_t announced; /* the inbox position up to which no device needs a notification */
     unseen_message *unseen;
     size_t n_deletions;
     const Mesh__Entry **deletions; /* the inbox rows of the user's own deletions */
@@ -156,15 +159,14 @@ static unseen_message *find_unseen(builder *m, size_t chat, uint64_t seq)
     return NULL;
 }
 
-static unseen_message *add_unseen(builder *m, size_t chat, mesh_slice key, uint64_t seq, Mesh__Entry *row)
+static unseen_message *add_unseen(builder *m, size_t chat, uint64_t inbox_seq, uint64_t seq, Mesh__Entry *row)
 {
-    m->unseen[m->n_unseen] =
-        (unseen_message){ .chat = chat, .inbox_seq = store_key_number(key), .seq = seq, .row = row };
+    m->unseen[m->n_unseen] = (unseen_message){ .chat = chat, .inbox_seq = inbox_seq, .seq = seq, .row = row };
     return &m->unseen[m->n_unseen++];
 }
 
 /* Counts a thread notice that announces a new reply, unless the user has read that reply since. */
-static mesh_err add_reply(builder *m, mesh_slice key, Mesh__Entry *row)
+static mesh_err add_reply(builder *m, uint64_t inbox_seq, Mesh__Entry *row)
 {
     const Mesh__ThreadState *notice = row->thread_state;
     size_t chat;
@@ -177,9 +179,9 @@ static mesh_err add_reply(builder *m, mesh_slice key, Mesh__Entry *row)
     if (err == MESH_OK && !m->chats[chat].silent) {
         unseen_message *reply = find_unseen(m, chat, notice->alert_seq);
         if (reply == NULL) {
-            reply = add_unseen(m, chat, key, notice->alert_seq, row);
+            reply = add_unseen(m, chat, inbox_seq, notice->alert_seq, row);
         } else {
-            reply->other_inbox_seq = store_key_number(key);
+            reply->other_inbox_seq = inbox_seq;
         }
         reply->thread = notice->thread;
         reply->mentions = notice->alert_mentions && now->mentions > 0;
@@ -190,7 +192,7 @@ static mesh_err add_reply(builder *m, mesh_slice key, Mesh__Entry *row)
 
 /* Counts an inbox row that announces a channel post as one unseen message. Unlike add_row, this does not check whether
  * the post was deleted. The row has no text, so the notification cannot show deleted content. */
-static mesh_err add_notice(builder *m, mesh_slice key, Mesh__Entry *row)
+static mesh_err add_notice(builder *m, uint64_t inbox_seq, Mesh__Entry *row)
 {
     const Mesh__ChannelNotice *notice = row->channel_notice;
     size_t chat;
@@ -200,7 +202,7 @@ static mesh_err add_notice(builder *m, mesh_slice key, Mesh__Entry *row)
     mesh_err err = chat_of(m, row, &chat);
     if (err == MESH_OK && !m->chats[chat].silent && notice->count > m->chats[chat].read_count &&
         (!m->has_replies || find_unseen(m, chat, notice->mention_seq) == NULL)) {
-        (void)add_unseen(m, chat, key, notice->mention_seq, row);
+        (void)add_unseen(m, chat, inbox_seq, notice->mention_seq, row);
     }
     return err;
 }
@@ -211,19 +213,22 @@ static uint64_t message_seq(const Mesh__Entry *entry)
     return entry->ends_stream ? entry->ref_seq : entry->seq;
 }
 
-static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
+/* An announced message behind a newer one only adds to its chat's number. Like the unread count, that number can rely
+ * on the deletions in the user's row for the chat, so the message need not be read again for every notification. */
+static bool is_only_counted(const builder *m, const unseen_chat *w, uint64_t inbox_seq)
+{
+    return inbox_seq <= m->announced && w->has_message && !store_unread_is_incomplete(w->row);
+}
+
+static mesh_err add_row(builder *m, uint64_t inbox_seq, Mesh__Entry *entry)
 {
     size_t chat;
-    bool gone;
-    Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, m->arena);
-    if (entry == NULL) {
-        return MESH_CORRUPT;
-    }
+    bool gone = false;
     if (entry->channel_notice != NULL) {
-        return add_notice(m, key, entry);
+        return add_notice(m, inbox_seq, entry);
     }
     if (entry->thread_state != NULL) {
-        return add_reply(m, key, entry);
+        return add_reply(m, inbox_seq, entry);
     }
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED && strcmp(entry->sender, m->user->id) == 0) {
         m->deletions[m->n_deletions++] = entry;
@@ -236,7 +241,7 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
     unseen_message *reply = m->has_replies ? find_unseen(m, chat, message_seq(entry)) : NULL;
     if (err == MESH_OK && reply != NULL) {
         reply->row = entry;
-        reply->other_inbox_seq = store_key_number(key);
+        reply->other_inbox_seq = inbox_seq;
         return is_gone(m, entry, &reply->gone);
     }
     if (err != MESH_OK || m->chats[chat].silent || count <= m->chats[chat].read_count ||
@@ -248,9 +253,12 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
     if (err != MESH_OK || blocked) {
         return err;
     }
-    err = is_gone(m, entry, &gone);
+    if (!is_only_counted(m, &m->chats[chat], inbox_seq)) {
+        err = is_gone(m, entry, &gone);
+    }
     if (err == MESH_OK && !gone) {
-        (void)add_unseen(m, chat, key, message_seq(entry), entry);
+        m->chats[chat].has_message = true;
+        (void)add_unseen(m, chat, inbox_seq, message_seq(entry), entry);
     }
     return err;
 }
@@ -294,11 +302,36 @@ static uint64_t job_start(const store_user *user)
     return user->head - mesh_min(user->head, STORE_PUSH_ENTRIES);
 }
 
-static bool seek_row(const builder *m, store_scan *scan, uint64_t inbox_seq)
+typedef struct inbox_row {
+    uint64_t inbox_seq;
+    Mesh__Entry *entry;
+} inbox_row;
+
+/* Adds the rows from `upto` down to above `after`. It reads them in ascending order, because in LevelDB a step back
+ * costs as much as a seek. */
+static mesh_err add_rows(builder *m, store_scan *scan, uint64_t after, uint64_t upto)
 {
-    store_key key;
-    store_key_inbox(&key, m->user->slot, m->user->id, inbox_seq);
-    return store_scan_seek_back(scan, store_key_slice(&key));
+    if (upto <= after) {
+        return MESH_OK;
+    }
+    inbox_row *rows = mesh_arena_alloc_uninit(m->arena, (upto - after) * sizeof *rows);
+    size_t n = 0;
+    store_key first;
+    store_key_inbox(&first, m->user->slot, m->user->id, after + 1);
+    for (bool valid = store_scan_seek(scan, store_key_slice(&first)); valid && store_key_number(scan->key) <= upto;) {
+        const uint64_t inbox_seq = store_key_number(scan->key);
+        Mesh__Entry *entry = store_row_unpack(scan->value, &mesh__entry__descriptor, m->arena);
+        if (entry == NULL || n == upto - after) {
+            return MESH_CORRUPT;
+        }
+        rows[n++] = (inbox_row){ inbox_seq, entry };
+        valid = inbox_seq < upto && store_scan_next(scan);
+    }
+    mesh_err err = MESH_OK;
+    while (n-- > 0 && err == MESH_OK) {
+        err = add_row(m, rows[n].inbox_seq, rows[n].entry);
+    }
+    return err;
 }
 
 /* Collects the unseen inbox entries from `upto` down to above `after`, and then those of the backlog. The scan normally
@@ -314,16 +347,13 @@ static mesh_err read_inbox(builder *m, uint64_t after, uint64_t upto, const stor
     store_key key;
     store_key_inboxes(&key, m->user->slot, m->user->id);
     store_scan scan = store_scan_prefix(m->fsm->kv, &key);
-    mesh_err err = MESH_OK;
-    for (bool valid = seek_row(m, &scan, upto);
-         valid && err == MESH_OK && store_key_number(scan.key) > mesh_max(after, m->n_unseen > 0 ? seen : settled);
-         valid = store_scan_prev(&scan)) {
-        err = add_row(m, scan.key, scan.value);
+    m->announced = notified_all(m->user);
+    mesh_err err = add_rows(m, &scan, mesh_max(after, settled), upto);
+    if (err == MESH_OK && m->n_unseen > 0) {
+        err = add_rows(m, &scan, mesh_max(after, seen), settled);
     }
     for (size_t i = 0; i < backlog->n_rows && err == MESH_OK && backlog->rows[i] > settled; i++) {
-        if (seek_row(m, &scan, backlog->rows[i]) && store_key_number(scan.key) == backlog->rows[i]) {
-            err = add_row(m, scan.key, scan.value);
-        }
+        err = add_rows(m, &scan, backlog->rows[i] - 1, backlog->rows[i]);
     }
     for (size_t i = 0; i < m->n_deletions && m->has_replies && err == MESH_OK; i++) {
         err = drop_hidden_reply(m, m->deletions[i]);
@@ -448,35 +478,6 @@ static mesh_err put_devices(const builder *m, const sums *all, bool saw_earlier,
         }
     }
     return err;
-}
-
-/* Counts the unread messages in all chats, for the app icon's badge. Sets *loud if any are in a chat that is not
- * muted. */
-static mesh_err count_badge(const builder *m, uint32_t *badge, bool *loud)
-{
-    store_key prefix, key;
-    store_key_user_chats(&prefix, m->user->slot, m->user->id);
-    store_scan scan = store_scan_prefix(m->fsm->kv, &prefix);
-    mesh_err err = MESH_OK;
-    for (size_t n = 0; store_scan_next(&scan) && err == MESH_OK && n < STORE_PUSH_BADGE_CHATS; n++) {
-        const void *item;
-        char chat[STORE_KEY_MAX + 1] = "";
-        const Store__UserChatRow *row = store_scan_unpack(&scan, &store__user_chat_row__descriptor, m->arena);
-        if (row == NULL || row->count <= row->own_count || row->request % 2 == 1 ||
-            row->standing == STORE_STANDING_LEFT) {
-            continue;
-        }
-        mesh_slice id = store_key_rest(scan.key, &prefix);
-        memcpy(chat, id.data, id.size);
-        store_key_state(&key, m->user->slot, m->user->id, chat);
-        err = get_row(m->fsm, m->arena, &key, &mesh__state_item__descriptor, &item);
-        const Mesh__ChatState *state = err == MESH_OK ? ((const Mesh__StateItem *)item)->chat : NULL;
-        uint64_t read = store_unread_seen(row, state);
-        *badge += row->count > read ? (uint32_t)(row->count - read) : 0;
-        *loud = *loud || (row->count > read && (state == NULL || state->muted_until_ms <= m->now_ms));
-        err = err == MESH_NOT_FOUND ? MESH_OK : err;
-    }
-    return store_scan_close(&scan, err);
 }
 
 /* Counts the threads with unread replies. Sets *loud only for a reply that no active device has received, because a
@@ -660,7 +661,9 @@ mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, 
     job->upto = user->head;
     job->oldest_ms = all.oldest_ms;
     err = load_preferences(&m, job);
-    err = err == MESH_OK ? count_badge(&m, &job->badge, &loud) : err;
+    if (err == MESH_OK) {
+        err = store_read_badge(fsm, arena, user, now_ms, &job->badge, clears ? &loud : NULL);
+    }
     err = err == MESH_OK ? count_threads(&m, &job->threads, &loud) : err;
     if (err == MESH_OK && clears && !loud) {
         err = put_shown(&m, job);

@@ -172,6 +172,7 @@ static void ask(store_fsm *fsm, store_user *user, const char *chat, adder by, St
     if (is_request) {
         notify_request(fsm, user, chat, ++position->request);
         update_feed(fsm, user, chat, true, false);
+        user->has_no_requests = false;
         if (by.assigned && !user->assigned_requests) {
             user->assigned_requests = true;
             store_user_save(user, fsm->rows);

@@ -55,7 +55,7 @@
 /* Of the older messages, a search keeps the newest of this many chats, and this many others. It exceeds
  * STORE_PUSH_CHATS, because the user may read some of the chats before the job is built. */
 #define STORE_PUSH_OLDER 40
-#define STORE_PUSH_BADGE_CHATS 1000 /* chats counted for the badge */
+#define STORE_PUSH_BADGE_CHATS 1000 /* chats scanned for the badge */
 /* Once the user has read all unmuted chats, a silent push removes the outdated notification from a device. This is the
  * minimum interval between such pushes to one device. */
 #define STORE_PUSH_CLEAR_MS (30 * 60 * 1000)

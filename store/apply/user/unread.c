@@ -132,8 +132,7 @@ void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh_
 
 /* ---- recounts ---- */
 
-/* deleted_counts lists the positions of deleted unread messages. Returns true if that list may be incomplete. */
-static bool is_incomplete(const Store__UserChatRow *row)
+bool store_unread_is_incomplete(const Store__UserChatRow *row)
 {
     return row->recounting || row->deleted_unread > row->n_deleted_counts;
 }
@@ -154,7 +153,7 @@ void store_unread_ask_recount(store_fsm *fsm, const store_user *user, const char
 bool store_unread_read(store_fsm *fsm, const store_user *user, const char *chat, Store__UserChatRow *row,
                        uint64_t count)
 {
-    bool incomplete = is_incomplete(row), moved = store_unread_advance(row, count);
+    bool incomplete = store_unread_is_incomplete(row), moved = store_unread_advance(row, count);
     if (moved && incomplete && fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {
         store_unread_ask_recount(fsm, user, chat, NULL, row);
     }
@@ -200,7 +199,7 @@ static void apply_deletion(store_fsm *fsm, const store_user *user, const Mesh__E
     /* The chat's shard sometimes reports the total number of deleted unread messages. `counted` is true if its last
      * report already includes this deletion. */
     bool counted = entry->seq <= row->deleted_seq;
-    bool may_be_counted = entry->ref_hidden && is_incomplete(row);
+    bool may_be_counted = entry->ref_hidden && store_unread_is_incomplete(row);
     row->deleted_seq = mesh_max(row->deleted_seq, entry->seq);
     if (!counted && !may_be_counted) {
         store_unread_delete(fsm->arena, row, state, entry->ref_count);

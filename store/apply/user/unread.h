@@ -37,6 +37,8 @@ bool store_unread_is_cleared_by(const Mesh__Entry *entry, const char *user);
 bool store_unread_is_deletion(const Mesh__Entry *entry, const char *user);
 /* Returns true if the unread message with this count is among the last that were deleted, for all or for this user. */
 bool store_unread_is_deleted(const Store__UserChatRow *row, uint64_t count);
+/* Returns true if store_unread_is_deleted may miss a deletion, because the row's list is incomplete. */
+bool store_unread_is_incomplete(const Store__UserChatRow *row);
 /* Returns true if the entry is an unread message, or a change to an unread message. */
 bool store_unread_contains(const Store__UserChatRow *row, const Mesh__ChatState *state, const Mesh__Entry *entry);
 
