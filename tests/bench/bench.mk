@@ -114,6 +114,13 @@ bench-web-storage: $(B)/parley page
 	PARLEY=$(B)/parley node tests/bench/web_storage.mjs
 .PHONY: bench-web-storage
 
+# Prints how the costs of the client SDKs and the web app grow with the chats and messages. SDKS selects native SDKs.
+bench-clients: $(B)/parley page
+	node tests/bench/clients.mjs
+	scripts/npm-install.sh tests/web
+	PARLEY=$(B)/parley node tests/bench/clients_web.mjs
+.PHONY: bench-clients
+
 $(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libserver.a
 	$(LINK) $(LDLIBS)
 

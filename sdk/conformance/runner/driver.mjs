@@ -21,6 +21,10 @@ export class Driver {
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
   }
 
+  get pid() {
+    return this.#child.pid;
+  }
+
   /** @param {Json} command @returns {Promise<Json[]>} */
   async execute(command) {
     const line = JSON.stringify(command);

@@ -124,6 +124,15 @@ Future<void> simulate(Stream<Json> commands) async {
   }
 }
 
+/// Describes the chats only when they are printed, so that a benchmark measures the SDK instead of the driver.
+class DescribedChats {
+  DescribedChats(this.chats);
+
+  final List<Chat> chats;
+
+  List<Json> toJson() => chats.map(describeChat).toList();
+}
+
 /// Executes `call` and `view`. It reports what its listeners received, so that a missing notification shows.
 class App {
   App(this.client, this.report) {
@@ -136,7 +145,7 @@ class App {
         'logged_out': connection.error?.loggedOut,
       }),
     );
-    client.chats.listen((chats) => view['chats'] = chats.map(describeChat).toList());
+    client.chats.listen((chats) => view['chats'] = DescribedChats(chats));
     client.pending.listen((all) {
       view['pending'] = [for (final one in all) describePending(one)];
     });
