@@ -79,9 +79,6 @@ bool edge_json_is_object_field(const ProtobufCFieldDescriptor *field);
 /* Rewrites a JSON object with sorted keys and without whitespace, into arena. Returns NULL if `text` is not an object,
  * or is nested deeper than EDGE_JSON_METADATA_DEPTH. */
 char *edge_json_canonical_object(const char *text, mesh_arena *arena);
-/* Returns true if the JSON object `text` has each key of the JSON object `part`, with an equal value. An empty string
- * counts as an empty object. */
-bool edge_json_contains(const char *text, const char *part);
 
 /* Returns the member of Request.body or Event.body for a JSON type name ("chat.create" is chat_create), or NULL. */
 const ProtobufCFieldDescriptor *edge_json_find_body(const ProtobufCMessageDescriptor *desc, const char *type);

@@ -159,27 +159,6 @@ char *edge_json_canonical_object(const char *text, mesh_arena *arena)
     return canonical;
 }
 
-/* Unlike json_equal, treats 1 and 1.0 as equal, because a JavaScript client cannot tell them apart. */
-static bool is_equal(const json_t *a, const json_t *b)
-{
-    bool mixed = json_is_number(a) && json_is_number(b) && json_typeof(a) != json_typeof(b);
-    return mixed ? json_number_value(a) == json_number_value(b) : json_equal(a, b);
-}
-
-bool edge_json_contains(const char *text, const char *part)
-{
-    json_t *wanted = mesh_json_load(part, strlen(part), NULL);
-    json_t *object = wanted != NULL ? mesh_json_load(text, strlen(text), NULL) : NULL;
-    void *at = json_object_iter(wanted);
-    while (at != NULL && is_equal(json_object_get(object, json_object_iter_key(at)), json_object_iter_value(at))) {
-        at = json_object_iter_next(wanted, at);
-    }
-    bool contains = at == NULL;
-    json_decref(object);
-    json_decref(wanted);
-    return contains;
-}
-
 static bool read_object_text(reader *r, const json_t *value, const ProtobufCFieldDescriptor *field, char **out)
 {
     if (json_is_array(value) && json_array_size(value) == 0) { /* PHP encodes an empty map as [] */

@@ -1,9 +1,9 @@
 /* Handlers for `chat.tag` and for `chats` with a filter. The user's store selects candidate chats. Some candidates may
- * not match, because only a chat's own shard knows its exact unread count, kind and metadata. That shard provides the
- * chat's summary, so this module applies the filter again to the summaries. */
+ * not match, because only a chat's own shard knows its exact unread count and kind. That shard provides the chat's
+ * summary, so this module applies the filter again to the summaries. The stores check the metadata, except those of
+ * release 1.5.0. */
 #include "edge/handler/chat_filter.h"
 
-#include "edge/codec/json.h"
 #include "edge/handler/handle_state.h"
 #include "edge/handler/metadata.h"
 #include "edge/handler/profiles.h"
@@ -14,6 +14,7 @@
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/msg/chat_list.h"
+#include "mesh/text/json.h"
 
 void edge_chat_filter_set_tags(const edge_ctx *ctx, const Client__ChatTag *tag)
 {
@@ -49,7 +50,7 @@ static bool matches(const Client__Chats *filter, const Mesh__Summary *chat)
     bool kind = filter->kind == CLIENT__KIND_FILTER__KIND_FILTER_ANY ||
                 (filter->kind == CLIENT__KIND_FILTER__KIND_FILTER_CHANNEL) == (chat->channel != 0);
     return chat->unavailable ||
-           (kind && (!filter->unread || chat->unread > 0) && edge_json_contains(chat->metadata, filter->metadata));
+           (kind && (!filter->unread || chat->unread > 0) && mesh_json_contains(chat->metadata, filter->metadata));
 }
 
 void edge_chat_filter_reply(const edge_ctx *ctx, const Mesh__Msg *response)
@@ -109,6 +110,7 @@ void edge_chat_filter_handle(const edge_ctx *ctx, const Client__Chats *chats, ui
     filter.archived = chats->archived;
     filter.no_archived = chats->no_archived;
     filter.tag = chats->tag;
+    filter.metadata = saved.metadata;
     Mesh__Chats to = MESH__CHATS__INIT;
     to.user = ctx->session->user;
     to.before = chats->before;

@@ -48,6 +48,8 @@ const mesh_level_rule mesh_level_table[] = {
     { &mesh__sweep__descriptor, "deleted_version", STORE_GROUP_LEVEL_V2, "deleted_owners", 0 },
     { &mesh__chats__descriptor, "walk", STORE_GROUP_LEVEL_V2, "chat_walks", 0 },
     { &mesh__user_chats__descriptor, "walk", STORE_GROUP_LEVEL_V2, "chat_walks", 0 },
+    { &mesh__chat_filter__descriptor, "metadata", 0, "metadata_filter", 0 },
+    { &mesh__heads__descriptor, "metadata", 0, "metadata_filter", 0 },
     { &mesh__state_page__descriptor, "account", 0, "export_records", 0 },
     { &mesh__user_chat_page__descriptor, "has_records", 0, "export_records", 0 },
     { &mesh__msg__descriptor, "records_read", STORE_GROUP_LEVEL_V2, "export_records", 0 },

@@ -1,7 +1,6 @@
 /* Carries large integers through jansson as marked strings. */
 #include "mesh/text/json.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 static const char MARK[] = "\"\\u0000";
@@ -81,4 +80,25 @@ const char *mesh_json_big_digits(const json_t *value)
 json_t *mesh_json_load_string(const char *quoted)
 {
     return quoted[0] == '"' ? json_loads(quoted, JSON_DECODE_ANY, NULL) : NULL;
+}
+
+/* Unlike json_equal, treats 1 and 1.0 as equal, because a JavaScript client cannot tell them apart. */
+static bool is_equal(const json_t *a, const json_t *b)
+{
+    bool mixed = json_is_number(a) && json_is_number(b) && json_typeof(a) != json_typeof(b);
+    return mixed ? json_number_value(a) == json_number_value(b) : json_equal(a, b);
+}
+
+bool mesh_json_contains(const char *text, const char *part)
+{
+    json_t *wanted = mesh_json_load(part, strlen(part), NULL);
+    json_t *object = wanted != NULL ? mesh_json_load(text, strlen(text), NULL) : NULL;
+    void *at = json_object_iter(wanted);
+    while (at != NULL && is_equal(json_object_get(object, json_object_iter_key(at)), json_object_iter_value(at))) {
+        at = json_object_iter_next(wanted, at);
+    }
+    bool contains = at == NULL;
+    json_decref(object);
+    json_decref(wanted);
+    return contains;
 }

@@ -4,6 +4,7 @@
 #define MESH_JSON_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 #include "mesh/base/buf.h"
 
@@ -13,5 +14,8 @@ char *mesh_json_dump(const json_t *value, size_t flags); /* like json_dumps */
 const char *mesh_json_big_digits(const json_t *value);   /* NULL unless the value is such an integer */
 /* Copies JSON text, and puts each such integer between `opening` and a quote. */
 void mesh_json_quote_big(const char *text, size_t n, const char *opening, mesh_buf *out);
+/* Returns true if the JSON object `text` has each key of the JSON object `part`, with an equal value. An empty string
+ * counts as an empty object. */
+bool mesh_json_contains(const char *text, const char *part);
 
 #endif

@@ -270,7 +270,7 @@ static void request_heads(const mesh_turn *turn, router_core *core, router_reque
     }
 }
 
-static void begin_list(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Heads *heads,
+static void begin_list(const mesh_turn *turn, router_core *core, const router_request *req, Mesh__Heads *heads,
                        const Mesh__ChatList *empty)
 {
     router_session *s = req->session ? router_registry_find(core->registry, req->session) : NULL;
@@ -296,8 +296,11 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
         s->attach_corr = list->corr;
     }
     save_progress(list, heads, empty);
-    request_heads(turn, core, list, heads,
-                  unpack_own(turn->arena, &mesh__msg__descriptor, req->packed, req->packed_size));
+    const Mesh__Msg *origin = unpack_own(turn->arena, &mesh__msg__descriptor, req->packed, req->packed_size);
+    if (origin->user_chats->filter != NULL) {
+        heads->metadata = origin->user_chats->filter->metadata;
+    }
+    request_heads(turn, core, list, heads, origin);
 }
 
 /* Returns the valid chats from a page of the user's chats: at most MESH_CHAT_LIST_MAX, without duplicates. Each skipped

@@ -309,7 +309,7 @@ bool store_validate_heads(const Mesh__Msg *msg)
             return false;
         }
     }
-    return mesh_qid_valid(m->user) && m->n_chats <= STORE_PAGE_ROWS;
+    return mesh_qid_valid(m->user) && m->n_chats <= STORE_PAGE_ROWS && short_string(m->metadata, MESH_METADATA_MAX);
 }
 
 bool store_validate_delivered(const Mesh__Msg *msg)

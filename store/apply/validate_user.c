@@ -222,7 +222,8 @@ bool store_validate_user_chats(const Mesh__Msg *msg)
 {
     const Mesh__UserChats *m = msg->user_chats;
     return are_chats(m->selected, m->n_selected, MESH_CHAT_LIST_MAX) && keyed_user(msg->key, m->user) &&
-           (m->after[0] == '\0' || mesh_qid_valid(m->after));
+           (m->after[0] == '\0' || mesh_qid_valid(m->after)) &&
+           (m->filter == NULL || short_string(m->filter->metadata, MESH_METADATA_MAX));
 }
 
 bool store_validate_unread_ask(const Mesh__Msg *msg)

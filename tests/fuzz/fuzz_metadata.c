@@ -43,7 +43,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const char *patch = fuzz_string(fuzz_split(&rest, '\n'), arena), *expected = fuzz_string(rest, arena);
     mesh_fault fault = store_metadata_patch_apply(arena, &result, patch, expected, MESH_METADATA_MAX);
     assert(fault == FAULT_NONE ? strlen(result) <= MESH_METADATA_MAX : result == metadata);
-    (void)edge_json_contains(metadata, expected);
+    (void)mesh_json_contains(metadata, expected);
     metadata = edge_json_canonical_object(metadata, arena);
     patch = edge_json_canonical_object(patch, arena);
     if (metadata != NULL && patch != NULL) {

@@ -5,12 +5,14 @@
 
 #include "mesh/base/num.h"
 #include "mesh/msg/chat_list.h"
+#include "mesh/text/json.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/cold_ids.h"
 #include "store/apply/common/names.h"
 #include "store/apply/predict/predict_account.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/read/chat_walk.h"
+#include "store/apply/read/metadata_filter.h"
 #include "store/apply/read/read.h"
 #include "store/apply/read/read_delivery.h"
 #include "store/apply/read/read_records.h"
@@ -444,11 +446,57 @@ static void listed_chats(store_prediction *p, store_user *user, const Mesh__User
     }
 }
 
+/* Loads the user's chat list once its rows are warm. */
+static bool has_list(store_prediction *p, store_user *user)
+{
+    store_key prefix;
+    store_key_user_chats(&prefix, user->slot, user->id);
+    if (user->recent == NULL && !store_prediction_await(p, store_prediction_prefix(p, &prefix))) {
+        return false;
+    }
+    const uint64_t before = store_fsm_work(p->fsm);
+    const mesh_err err = store_read_load_recent(p->fsm, p->arena, user);
+    p->work += store_fsm_work(p->fsm) - before;
+    return err == MESH_OK;
+}
+
+/* The chats that one page compares with its metadata filter, as store_metadata_filter_check does. */
+static void filtered_chats(store_prediction *p, store_user *user, const Mesh__UserChats *ask)
+{
+    const store_chat_walk walk = store_chat_walk_next(p->arena, user, ask, STORE_CHAT_WALK_FILTER_SCAN);
+    size_t loaded = 0;
+    for (size_t i = 0; i < walk.n && loaded <= page_rows(ask->limit, MESH_CHAT_LIST_MAX / 2); i++) {
+        const char *id = walk.chats[i].chat;
+        mesh_slot slot;
+        store_key key;
+        if (!store_prediction_owns(p, id, &slot)) {
+            continue;
+        }
+        const store_chat *chat = store_chats_cached(p->fsm->chats, id);
+        store_key_chat(&key, slot, id);
+        const Store__ChatRow *row = chat == NULL ? store_prediction_load(p, &key, &store__chat_row__descriptor) : NULL;
+        if (row != NULL && row->metadata[0] != '\0' && mesh_json_contains(row->metadata, ask->filter->metadata)) {
+            chat = store_prediction_chat(p, id);
+            loaded++;
+        }
+        if (chat != NULL && chat->channel) {
+            store_predict_member_access(p, chat, user->id);
+        }
+    }
+}
+
 void store_predict_read_user_chats(store_prediction *p, const Mesh__Msg *msg)
 {
     const Mesh__UserChats *ask = msg->user_chats;
     store_user *user = store_users_cached(p->fsm->users, ask->user);
     const bool is_page = ask->n_selected == 0 && !ask->by_id;
+    if (is_page && ask->filter != NULL && store_metadata_filter_is_set(ask->filter->metadata)) {
+        user = store_prediction_user(p, ask->user);
+        if (user != NULL && has_list(p, user)) {
+            filtered_chats(p, user, ask);
+            store_recent_keep(&user->recent);
+        }
+    }
     /* If most of the user's rows belong to ended chats, a scan is not cheaper. */
     if (is_page && user != NULL && user->recent != NULL && user->chats > 2 * store_recent_chats(user->recent)) {
         listed_chats(p, user, ask);

@@ -24,6 +24,7 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/read/metadata_filter.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/inbox_row.h"
 #include "store/apply/user/unread.h"
@@ -278,7 +279,8 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
         if (member == NULL && err == MESH_OK && heads->readable_only && heads->n_chats == 1) {
             list->restriction = store_bans_restriction(fsm, arena, chat, heads->user, false, fsm->read_ms);
         }
-        if (member == NULL || store_member_end(member, chat->head_seq) == 0) {
+        if (member == NULL || store_member_end(member, chat->head_seq) == 0 ||
+            !store_metadata_filter_matches(fsm, chat, member, heads->metadata)) {
             continue;
         }
         Mesh__Summary *summary = mesh_arena_alloc(arena, sizeof *summary);

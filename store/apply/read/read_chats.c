@@ -8,6 +8,7 @@
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/chat_walk.h"
+#include "store/apply/read/metadata_filter.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/ended_chats.h"
 #include "store/apply/user/import_order.h"
@@ -216,7 +217,10 @@ static mesh_err may_match(store_fsm *fsm, mesh_arena *arena, const Mesh__UserCha
            (filter->kind == MESH__KIND_FILTER__KIND_DIRECT) == mesh_id_is_direct(chat);
     /* The tag rules out the most chats, so it is checked before the other rows are read. */
     mesh_err err = *may && filter->tag[0] != '\0' ? has_tag(fsm, arena, ask, chat, may) : MESH_OK;
-    if (!*may) {
+    if (*may) {
+        err = store_metadata_filter_check(fsm, arena, chat, ask->user, filter->metadata, may);
+    }
+    if (!*may || err != MESH_OK) {
         return err;
     }
     store_key_user_chat(&key, fsm->slot, ask->user, chat);

@@ -100,6 +100,23 @@ static void expect_answer(fixture *f, char *const *chats, const char *known)
 
 /* ---- tests ---- */
 
+TEST_WITH(metadata_filter_reaches_the_shards_of_the_chats, shards_fixture_setup, router_teardown)
+{
+    fixture *f = *state;
+    char *chat = chat_at(f, 2);
+    Mesh__ChatFilter filter = MESH__CHAT_FILTER__INIT;
+    Mesh__Chats chats = MESH__CHATS__INIT;
+    MESH_MSG(ask, CHATS, chats, &chats);
+    filter.metadata = "{\"open\":true}";
+    chats.filter = &filter;
+    ask.key = chats.user = shards_fixture_id(f, "u", 1, 0);
+    ask.corr = 5;
+    ask.ttl_ms = TTL_MS;
+    router_feed(f, EDGE, &ask);
+    respond_rows(f, router_only(f, S1, MESH__MSG__BODY_USER_CHATS)->corr, &chat, 1);
+    assert_string_equal(router_only(f, S2, MESH__MSG__BODY_HEADS)->heads->metadata, filter.metadata);
+}
+
 TEST_WITH(all_shards_are_queried_in_parallel, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
