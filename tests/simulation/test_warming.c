@@ -5,6 +5,7 @@
 #include "mesh/base/num.h"
 #include "mesh/text/ulid.h"
 #include "scenario.h"
+#include "store/apply/model/fsm_state.h"
 #include "store/apply/predict/predict_chat.h"
 #include "store/apply/predict/predict_read.h"
 #include "store/core/core_state.h"
@@ -141,6 +142,47 @@ static void check_visit(world w)
 TEST(a_visit_makes_no_loop_wait_for_the_disk)
 {
     on_each_shape(check_visit);
+}
+
+static sim_op *ask_about_metadata(sim_client *c, bool creates)
+{
+    Client__ChatCreate create = CLIENT__CHAT_CREATE__INIT;
+    Client__Chats chats = CLIENT__CHATS__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    create.metadata = chats.metadata = "{\"open\":true}";
+    create.name = create.client_msg_id = "ticket";
+    if (creates) {
+        request.body_case = CLIENT__REQUEST__BODY_CHAT_CREATE;
+        request.chat_create = &create;
+    } else {
+        request.body_case = CLIENT__REQUEST__BODY_CHATS;
+        request.chats = &chats;
+    }
+    return sim_ask(c, &request, false);
+}
+
+static void check_many_chats(world w)
+{
+    const char *group = chat_with_messages(w, 4);
+    done(w.s, ask_about_metadata(w.cyd, true));
+    done(w.s, sim_send(w.ann, "cyd", "hi"));
+    COLD(w.s, ask_about_metadata(w.cyd, false));
+    COLD(w.s, sim_read_all(w.cyd)); /* builds the index of pending chats */
+    done(w.s, sim_post(w.ann, group, "more"));
+    done(w.s, sim_send(w.ann, "cyd", "more"));
+    done(w.s, sim_send(w.bob, "cyd", "more"));
+    COLD(w.s, sim_read_all(w.cyd));
+    sim_bye(w.cyd);
+    done(w.s, sim_post(w.ann, group, "while cyd is away"));
+    log_in_cold(w.s, sim_client_new(w.s, "cyd", "tablet"), "a new device with one new message");
+}
+
+TEST(a_user_with_many_chats_makes_no_loop_wait_for_the_disk)
+{
+    const store_totals_limits limits = store_fsm_totals_limits;
+    store_fsm_totals_limits.min_chats = store_fsm_totals_limits.open_chats = 1;
+    on_each_shape(check_many_chats);
+    store_fsm_totals_limits = limits;
 }
 
 static void miss_messages(world w, const char *group)

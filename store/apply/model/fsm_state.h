@@ -176,6 +176,7 @@ typedef struct store_fsm_entry {
     struct store_search_block *search_blocks; /* blocks to index; store/apply/common/search_index.h */
     struct store_followed_added *followed;    /* newly followed threads; store/apply/user/followed.c */
     struct store_row_repaired *repaired;      /* replaced messages; store/apply/row_repair.h */
+    struct store_pending_chat *pending_chats; /* newly indexed chats; store/apply/user/pending_chats.h */
     bool cold_job_added;                      /* a job has started to wait for a recall */
     /* This log entry's usage of the limits STORE_NOTICE_WORK and STORE_NOTICE_BYTES (store/apply/common/notice.h). */
     size_t notice_work, notice_bytes;

@@ -12,6 +12,9 @@
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox_tail.h"
+#include "store/apply/user/pending_chats.h"
+#include "store/apply/user/receipts_user.h"
+#include "store/apply/user/totals.h"
 
 /* Returns the user with the devices loaded, or NULL. */
 store_user *store_predict_user_devices(store_prediction *p, const char *id)
@@ -134,9 +137,68 @@ static bool swept_chat(store_prediction *p, const store_user *user, const Mesh__
     return true;
 }
 
+/* Visits a chat that an index or the inbox has named. */
+static void listed_chat(store_prediction *p, const store_user *user, const Mesh__Sweep *sweep, const char *chat)
+{
+    if (!store_prediction_fits(chat)) {
+        return;
+    }
+    store_key key;
+    store_key_user_chat(&key, user->slot, user->id, chat);
+    const Store__UserChatRow *position = store_prediction_load(p, &key, &store__user_chat_row__descriptor);
+    if (position != NULL) {
+        (void)swept_chat(p, user, sweep, chat, position);
+    }
+}
+
+static void index_step(store_prediction *p, const store_user *user, const char *after)
+{
+    store_key prefix, from;
+    store_key_user_chats(&prefix, user->slot, user->id);
+    store_key_user_chat(&from, user->slot, user->id, after);
+    store_prediction_range(p, &prefix, &from, STORE_PREDICTION_ROWS);
+    store_key_state(&prefix, user->slot, user->id, "");
+    store_key_state(&from, user->slot, user->id, after);
+    store_prediction_range(p, &prefix, &from, STORE_PREDICTION_ROWS);
+}
+
+/* Mirrors store_pending_page_read. Returns false if the step may scan all chats instead. */
+static bool pending_step(store_prediction *p, const store_user *user, const Mesh__Sweep *sweep)
+{
+    store_key prefix, from;
+    store_key_totals(&from, user->slot, user->id);
+    if (!store_prediction_await(p, store_prediction_row(p, &from))) {
+        return true;
+    }
+    const Store__TotalsRow *sums = store_prediction_read(p, &from, &store__totals_row__descriptor);
+    const bool is_indexed = sums != NULL && sums->indexed;
+    if (!is_indexed) {
+        index_step(p, user, sums != NULL && store_prediction_fits(sums->indexed_upto) ? sums->indexed_upto : "");
+    }
+    store_pending_chats_key(&prefix, user, "");
+    store_pending_chats_key(&from, user, sweep->after);
+    if (!store_prediction_await(p, store_prediction_range(p, &prefix, &from, STORE_SCAN_CHATS + 3))) {
+        return is_indexed;
+    }
+    for (size_t i = 0; sums != NULL && i < sums->n_open; i++) {
+        listed_chat(p, user, sweep, sums->open[i]);
+    }
+    store_scan scan = store_scan_prefix(p->fsm->kv, &prefix);
+    store_scan_after(&scan, store_key_slice(&from));
+    for (size_t rows = 0; rows < STORE_SCAN_CHATS && store_scan_next(&scan); rows++) {
+        const mesh_slice id = store_key_rest(scan.key, &prefix);
+        listed_chat(p, user, sweep, memcpy(mesh_arena_alloc(p->arena, id.size + 1), id.data, id.size));
+    }
+    (void)!store_scan_close(&scan, MESH_OK);
+    return is_indexed;
+}
+
 /* One step of store_receipts_scan. */
 static void sweep_step(store_prediction *p, const store_user *user, const Mesh__Sweep *sweep)
 {
+    if (sweep->read && store_pending_chats_apply_to(p->fsm, user) && pending_step(p, user, sweep)) {
+        return;
+    }
     store_key prefix, from;
     store_key_user_chats(&prefix, user->slot, user->id);
     store_key_user_chat(&from, user->slot, user->id, store_prediction_fits(sweep->after) ? sweep->after : "");
@@ -157,6 +219,15 @@ static void sweep_step(store_prediction *p, const store_user *user, const Mesh__
     (void)!store_scan_close(&scan, MESH_OK);
 }
 
+static void resynced_row(store_prediction *p, const store_user *user, const Mesh__Entry *row, const Mesh__Entry *next)
+{
+    Mesh__Sweep sweep = MESH__SWEEP__INIT;
+    sweep.upto = user->head;
+    if (next == NULL || strcmp(next->chat, row->chat) != 0) {
+        listed_chat(p, user, &sweep, row->chat);
+    }
+}
+
 /* The delivery receipts for the inbox rows up to `upto` that no device has acknowledged yet. */
 static void delivered(store_prediction *p, const store_user *user, uint64_t upto, bool is_resync)
 {
@@ -164,6 +235,10 @@ static void delivered(store_prediction *p, const store_user *user, uint64_t upto
     sweep.from = store_user_highest_cursor(user);
     sweep.upto = mesh_min(upto, user->head);
     if (sweep.from >= sweep.upto) {
+        return;
+    }
+    if (is_resync && store_receipts_scan_reads_inbox(p->fsm, user, sweep.from)) {
+        visit_rows(p, user, sweep.from, sweep.upto, resynced_row);
         return;
     }
     if (is_resync || sweep.upto - sweep.from > STORE_RECEIPTS_INBOX) {

@@ -5,6 +5,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/followed.h"
+#include "store/apply/user/pending_chats.h"
 #include "store/apply/user/totals.h"
 
 /* Maximum chats to read when a user has no stored unread totals. From STORE_GROUP_LEVEL_OPERATIONS on, users with many
@@ -67,7 +68,10 @@ static mesh_err sum_stored(request *r, bool *done_p)
     store_key prefix;
     size_t left = MESH_CHAT_LIST_MAX - r->totals->n_to_verify;
     store_key_totals_unsure(&prefix, r->fsm->slot, r->user, "");
-    return err == MESH_OK ? store_totals_scan(r->fsm, &prefix, "", &left, hand_over_stored, r, done_p) : err;
+    if (err == MESH_OK) {
+        err = store_totals_scan(r->fsm, &prefix, STORE_PENDING_CHATS_END, &left, hand_over_stored, r, done_p);
+    }
+    return err;
 }
 
 static mesh_err sum_all(request *r, bool *done_p)

@@ -131,17 +131,13 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
 
 /* Sends delivery receipts when a device attaches. `has` is this device's inbox cursor. `had` is the highest cursor that
  * any of the user's devices had before. `resync` means that the device could not resume from
- * its cursor. It then loads the chat list instead of inbox entries, so the delivery receipts come from a scan of the
- * user's chats. */
+ * its cursor. It then loads the chat list instead of inbox entries, and its cursor is the head. */
 static void send_delivery_receipts(store_fsm *fsm, store_user *user, uint64_t had, uint64_t has, bool resync)
 {
-    Mesh__Sweep sweep = MESH__SWEEP__INIT;
-    sweep.from = had;
-    sweep.upto = has;
     if (!resync) {
         store_receipts_user_delivered(fsm, user, had, has);
     } else if (has > had) {
-        store_receipts_scan(fsm, user, &sweep);
+        store_receipts_scan_resync(fsm, user, had);
     }
 }
 

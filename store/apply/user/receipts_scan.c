@@ -1,6 +1,7 @@
 /* Sends an update to each of a user's chats: a read receipt, a delivery receipt, the user's setting for hiding read
  * receipts, the user's new name, the mark of a guest or deleted account, changed keys, or a ban. The scan is a chain
- * (store/apply/common/chain.h), whose steps each handle one batch of chats. */
+ * (store/apply/common/chain.h), whose steps each handle one batch of chats. The two kinds of receipt visit only the
+ * chats that have changed, if an index or the inbox lists those. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,6 +13,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/mentions.h"
+#include "store/apply/user/pending_page.h"
 #include "store/apply/user/receipts_user.h"
 
 /* Clears the chat's "marked as unread" flag, which can be set even if the chat has no unread messages. */
@@ -63,6 +65,26 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
            marks->banned || marks->keys_changed || marks->guest_version != 0 || marks->deleted_version != 0;
 }
 
+/* Sends the sweep's update to one chat. Returns false if there is nothing to send, or on failure (see fsm->error). */
+static bool notify_chat(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, char *chat)
+{
+    Store__UserChatRow position;
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    store_key key;
+    store_key_user_chat(&key, user->slot, user->id, chat);
+    if (store_entry_user_chat(fsm, fsm->arena, &key, false, &position) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return false;
+    }
+    marks.to = chat;
+    marks.user = user->id;
+    const bool has_update = fill_notice(fsm, user, sweep, &position, &marks);
+    if (has_update) {
+        store_notice_send(fsm, &marks);
+    }
+    return has_update;
+}
+
 static uint64_t estimate_work(const store_user *user, const Mesh__Sweep *sweep)
 {
     uint64_t chats = user->chats;
@@ -100,7 +122,8 @@ static bool take_step(store_fsm *fsm, store_user *user, uint64_t step)
     return false;
 }
 
-static void queue_continuation(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, char *after)
+/* `work` is an estimate for the whole scan. */
+static void queue_continuation(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, char *after, uint64_t work)
 {
     Mesh__Sweep rest = *sweep;
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -110,15 +133,24 @@ static void queue_continuation(store_fsm *fsm, store_user *user, const Mesh__Swe
     marks.sweep = &rest;
     store_chain_queue(fsm, &marks);
     if (sweep->after[0] == '\0') { /* the request that starts the scan pays for all steps */
-        store_fsm_expect_work(fsm, estimate_work(user, sweep));
+        store_fsm_expect_work(fsm, work);
     }
 }
 
-void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
+static void scan_pending(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, const store_pending_page *pending)
 {
-    if (sweep->step != 0 && fsm->level >= STORE_GROUP_LEVEL_V1_2 && !take_step(fsm, user, sweep->step)) {
-        return;
+    size_t i = 0;
+    for (; i < pending->n && fsm->error == MESH_OK && !store_notice_budget_spent(fsm); i++) {
+        (void)notify_chat(fsm, user, sweep, pending->chats[i]);
     }
+    if (fsm->error == MESH_OK && (i < pending->n || pending->has_more)) {
+        char *after = i > 0 ? pending->chats[i - 1] : sweep->after;
+        queue_continuation(fsm, user, sweep, after, pending->total * STORE_WORK_NOTICE);
+    }
+}
+
+static void scan_all(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
+{
     char chat[STORE_KEY_MAX + 1]; /* the last chat examined */
     size_t notified = 0, rows = 0;
     uint64_t prepaid_until = store_fsm_work(fsm) + (uint64_t)STORE_SCAN_CHATS * STORE_WORK_NOTICE;
@@ -130,24 +162,14 @@ void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sw
     store_scan_after(&scan, store_key_slice(&key));
     while (store_scan_next(&scan) && fsm->error == MESH_OK) {
         mesh_slice id = store_key_rest(scan.key, &prefix);
-        Store__UserChatRow position;
-        Mesh__Marks marks = MESH__MARKS__INIT;
         if (notified == STORE_SCAN_CHATS || rows++ == STORE_SCAN_ROWS || store_notice_budget_spent(fsm)) {
-            queue_continuation(fsm, user, sweep, chat);
+            queue_continuation(fsm, user, sweep, chat, estimate_work(user, sweep));
             break;
         }
         memcpy(chat, id.data, id.size);
         chat[id.size] = '\0';
-        store_key_user_chat(&key, user->slot, user->id, chat);
-        if (store_entry_user_chat(fsm, fsm->arena, &key, false, &position) != MESH_OK) {
-            fsm->error = MESH_CORRUPT;
-            break;
-        }
-        marks.to = chat;
-        marks.user = user->id;
-        if (fill_notice(fsm, user, sweep, &position, &marks)) {
+        if (notify_chat(fsm, user, sweep, chat)) {
             notified++;
-            store_notice_send(fsm, &marks);
         }
     }
     store_fsm_close_scan(fsm, &scan);
@@ -157,11 +179,70 @@ void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sw
     }
 }
 
+void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
+{
+    if (sweep->step != 0 && fsm->level >= STORE_GROUP_LEVEL_V1_2 && !take_step(fsm, user, sweep->step)) {
+        return;
+    }
+    store_pending_page pending;
+    if (sweep->read && store_pending_page_read(fsm, user, sweep->after, &pending)) {
+        scan_pending(fsm, user, sweep, &pending);
+    } else {
+        scan_all(fsm, user, sweep);
+    }
+}
+
+/* ---- a device that loads the chat list ---- */
+
+bool store_receipts_scan_reads_inbox(const store_fsm *fsm, const store_user *user, uint64_t from)
+{
+    /* Until a device has a cursor, the state feed may lack the mentions of any chat. */
+    return fsm->level >= STORE_GROUP_LEVEL_V2 && from > 0 && from >= user->trimmed &&
+           user->head - from <= mesh_min(user->chats, STORE_RECEIPTS_INBOX);
+}
+
+/* Visits each chat at its last inbox entry. Returns false if it has not visited all of those in the sweep's range. */
+static bool scan_inbox(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
+{
+    for (uint64_t seq = sweep->from + 1; seq <= sweep->upto && fsm->error == MESH_OK; seq++) {
+        const Mesh__Entry *row;
+        store_key key;
+        store_key_inbox(&key, user->slot, user->id, seq);
+        if (store_notice_budget_spent(fsm)) {
+            return false;
+        }
+        const mesh_err err = store_rows_read(fsm->rows, &key, &mesh__entry__descriptor, fsm->arena, &row);
+        if (err != MESH_OK && err != MESH_NOT_FOUND) {
+            fsm->error = MESH_CORRUPT;
+        }
+        if (err != MESH_OK || !mesh_qid_chat_valid(row->chat)) { /* for example, a salvage has lost the row */
+            return false;
+        }
+        Mesh__Sweep one = *sweep;
+        one.from = seq - 1;
+        one.upto = seq;
+        (void)notify_chat(fsm, user, &one, row->chat);
+    }
+    return true;
+}
+
+void store_receipts_scan_resync(store_fsm *fsm, store_user *user, uint64_t from)
+{
+    Mesh__Sweep sweep = MESH__SWEEP__INIT;
+    sweep.from = from;
+    sweep.upto = user->head;
+    if (!store_receipts_scan_reads_inbox(fsm, user, from) || !scan_inbox(fsm, user, &sweep)) {
+        scan_all(fsm, user, &sweep);
+    }
+}
+
+/* ---- changes of the user ---- */
+
 void store_receipts_scan_changed(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
 {
     store_receipts_scan(fsm, user, sweep);
     if (fsm->level >= STORE_GROUP_LEVEL_V2 && user->joined_entry == fsm->applied + 1) {
-        queue_continuation(fsm, user, sweep, (char *)"");
+        queue_continuation(fsm, user, sweep, (char *)"", estimate_work(user, sweep));
     }
 }
 

@@ -24,6 +24,11 @@ void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *
 /* Sends the update that `sweep` describes, such as a receipt or a new name, to each of the user's chats. The current
  * log entry notifies up to STORE_SCAN_CHATS chats, and later log entries notify the rest. */
 void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
+/* Sends delivery receipts for a device that loads the chat list instead of the inbox entries after `from`, which must
+ * be below the head. Each chat with such an entry gets one for its last entry. */
+void store_receipts_scan_resync(store_fsm *fsm, store_user *user, uint64_t from);
+/* Returns true if that function looks for those chats in the inbox, instead of scanning all of the user's chats. */
+bool store_receipts_scan_reads_inbox(const store_fsm *fsm, const store_user *user, uint64_t from);
 /* Like store_receipts_scan, for a new name or setting. An iterator misses a chat that the user has joined in the same
  * log entry, and that chat has received the previous value. The scan is then repeated in a later entry. */
 void store_receipts_scan_changed(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);

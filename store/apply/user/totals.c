@@ -8,6 +8,7 @@
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/mentions.h"
+#include "store/apply/user/pending_chats.h"
 #include "store/apply/user/unread.h"
 
 /* ---- counts and sums ---- */
@@ -61,7 +62,7 @@ mesh_err store_totals_get(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, con
     store__totals_row__init(sums);
     store_key_totals(&key, slot, user);
     mesh_err err = store_rows_fill(fsm->rows, &key, true, arena, &sums->base);
-    return strlen(sums->after) <= MESH_QID_MAX ? err : MESH_CORRUPT;
+    return strlen(sums->after) <= MESH_QID_MAX && strlen(sums->indexed_upto) <= MESH_QID_MAX ? err : MESH_CORRUPT;
 }
 
 mesh_err store_totals_scan(store_fsm *fsm, const store_key *prefix, const char *after, size_t *left_p,
@@ -91,7 +92,7 @@ typedef struct change {
     Store__TotalsRow sums;
 } change;
 
-static bool is_open(const Store__TotalsRow *sums, const char *chat)
+bool store_totals_is_open(const Store__TotalsRow *sums, const char *chat)
 {
     size_t i = 0;
     while (i < sums->n_open && strcmp(sums->open[i], chat) != 0) {
@@ -127,7 +128,7 @@ static mesh_err load_chat(void *arg, const char *chat)
     change *c = arg;
     c->sums.after = mesh_arena_strdup(c->fsm->arena, chat);
     mesh_stats_add(c->fsm->stats, STORE_M_LIST_ROWS, 1);
-    return is_open(&c->sums, chat) ? MESH_OK : set_included(c, chat, true);
+    return store_totals_is_open(&c->sums, chat) ? MESH_OK : set_included(c, chat, true);
 }
 
 static mesh_err load_step(change *c)
@@ -141,12 +142,18 @@ static mesh_err load_step(change *c)
     return err;
 }
 
+static mesh_err set_closed(change *c, const char *chat, bool closed)
+{
+    const mesh_err err = set_included(c, chat, closed);
+    return err == MESH_OK ? store_pending_chats_set_included(c->fsm, c->user, &c->sums, chat, closed) : err;
+}
+
 static mesh_err open_chat(change *c, char *chat)
 {
     Store__TotalsRow *sums = &c->sums;
-    mesh_err err = set_included(c, chat, false);
+    mesh_err err = set_closed(c, chat, false);
     size_t closed = sums->n_open >= store_fsm_totals_limits.open_chats ? 1 : 0;
-    err = err == MESH_OK && closed > 0 ? set_included(c, sums->open[0], true) : err;
+    err = err == MESH_OK && closed > 0 ? set_closed(c, sums->open[0], true) : err;
     char **open = mesh_arena_alloc(c->fsm->arena, (sums->n_open + 1) * sizeof *open);
     for (size_t i = closed; i < sums->n_open; i++) {
         open[i - closed] = sums->open[i];
@@ -174,7 +181,7 @@ static mesh_err update(store_fsm *fsm, store_user *user, char *chat)
     bool loads = !c.sums.loaded && first && fsm->entry.totals_budget > 0;
     /* `chat` comes from the key of the row being written. A state feed key can also name other things, such as the
      * user's settings, so check that it is a chat ID. */
-    bool opens = chat != NULL && !is_open(&c.sums, chat) && mesh_qid_chat_valid(chat);
+    bool opens = chat != NULL && !store_totals_is_open(&c.sums, chat) && mesh_qid_chat_valid(chat);
     err = err == MESH_OK && loads ? load_step(&c) : err;
     err = err == MESH_OK && opens ? open_chat(&c, chat) : err;
     if (err == MESH_OK && (loads || opens)) {

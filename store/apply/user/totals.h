@@ -5,6 +5,7 @@
  * Rows:
  *   'T' user       -> store.TotalsRow
  *   'T' user, chat -> empty; marks a chat whose counts are included in the sums, but are only estimates
+ * The table also holds the index of store/apply/user/pending_chats.h.
  *
  * The sums leave out a few recently changed chats, called open chats. A request counts those from their own rows.
  * Before the user's row ('u') or state feed item ('k') for a chat is written, the chat's counts are subtracted and the
@@ -41,6 +42,7 @@ void store_totals_subtract(Store__TotalsRow *sums, store_totals_counts counts);
 /* Reads the user's sums. If there are none, all fields are 0. Borrows from arena. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_totals_get(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
                                     Store__TotalsRow *sums);
+bool store_totals_is_open(const Store__TotalsRow *sums, const char *chat);
 
 /* Scans the keys that start with `prefix` and end with a chat ID, and calls `visit` for each chat in key order. The
  * scan starts after the chat `after`. Each visit decrements *left_p, and the scan stops at 0. Sets *done_p if no chat
