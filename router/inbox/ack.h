@@ -1,7 +1,8 @@
 /* Forwards the inbox acknowledgements (acks) of devices to the store.
  *
  * Every replica logs and applies each forwarded ack, yet most acks only move the device's stored cursor: the user wrote
- * the messages, has read them, or has acked them on another device. Such an ack waits for the periodic scan of sessions
+ * the messages, has read them, or has acked them on another device, or the entries are reactions, votes, edits, pins
+ * or deletions. Such an ack waits for the periodic scan of sessions
  * (ROUTER_HEADS_MS), so that later acks replace it. Losing it is harmless, because the next attach carries the cursor.
  * An ack that can cause a delivery receipt or prevent a push notification never waits.
  *

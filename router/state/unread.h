@@ -9,7 +9,7 @@
 #include "mesh/wire/wire.h"
 
 typedef struct router_unread {
-    uint64_t upto;      /* the user has written or read every entry above this inbox_seq */
+    uint64_t upto;      /* every later entry is the user's own, is read, or only changes a message */
     uint64_t chat, seq; /* the newest unread message: the keyed hash of its chat's ID, and its seq */
     uint64_t rest_upto; /* the value of `upto` once that message is read */
 } router_unread;

@@ -18,25 +18,36 @@ static int setup(void **state)
     return 0;
 }
 
-/* Delivers a message to bob. Its seq is also its inbox_seq. */
-static void deliver(fixture *f, char *sender, char *chat, uint64_t seq)
+/* Delivers an entry to bob. Its seq is also its inbox_seq. */
+static void deliver_entry(fixture *f, Mesh__Entry *entry)
 {
-    Mesh__Entry entry = MESH__ENTRY__INIT;
-    entry.kind = MESH__ENTRY_KIND__ENTRY_TEXT;
-    entry.sender = sender;
-    entry.chat = chat;
-    entry.seq = seq;
     Mesh__Recipient recipient = MESH__RECIPIENT__INIT, *users = &recipient;
     recipient.user = BOB;
-    recipient.inbox_seq = seq;
+    recipient.inbox_seq = entry->seq;
     Mesh__Deliver body = MESH__DELIVER__INIT;
     body.era = 1;
-    body.entry = &entry;
+    body.entry = entry;
     body.users = &users;
     body.n_users = 1;
     MESH_MSG(msg, DELIVER, deliver, &body);
     router_feed(f, STORE1, &msg);
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 1);
+}
+
+static Mesh__Entry entry_of(Mesh__EntryKind kind, char *sender, char *chat, uint64_t seq)
+{
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    entry.kind = kind;
+    entry.sender = sender;
+    entry.chat = chat;
+    entry.seq = seq;
+    return entry;
+}
+
+static void deliver(fixture *f, char *sender, char *chat, uint64_t seq)
+{
+    Mesh__Entry entry = entry_of(MESH__ENTRY_KIND__ENTRY_TEXT, sender, chat, seq);
+    deliver_entry(f, &entry);
 }
 
 static void report_read(fixture *f, char *chat, uint64_t seq)
@@ -108,6 +119,30 @@ ACK_TEST(ack_of_many_entries_does_not_wait)
         deliver(*state, BOB, CHAT, seq);
         assert_int_equal(forwards(*state, PHONE, seq, false), seq == ROUTER_ACK_WAIT_ENTRIES);
     }
+}
+
+ACK_TEST(ack_of_a_change_waits_unless_it_ends_a_stream)
+{
+    const Mesh__EntryKind kinds[] = { MESH__ENTRY_KIND__ENTRY_REACTED, MESH__ENTRY_KIND__ENTRY_PINNED,
+                                      MESH__ENTRY_KIND__ENTRY_DELETED, MESH__ENTRY_KIND__ENTRY_EDITED };
+    uint64_t seq = 1;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++, seq++) {
+        Mesh__Entry change = entry_of(kinds[i], ANN, CHAT, seq);
+        deliver_entry(*state, &change);
+        assert_false(forwards(*state, PHONE, seq, false));
+    }
+    Mesh__Entry end = entry_of(MESH__ENTRY_KIND__ENTRY_EDITED, ANN, CHAT, seq);
+    end.ends_stream = true;
+    deliver_entry(*state, &end);
+    assert_true(forwards(*state, PHONE, seq, false));
+}
+
+ACK_TEST(change_does_not_delay_the_ack_of_an_earlier_message)
+{
+    deliver(*state, ANN, CHAT, 1);
+    Mesh__Entry reaction = entry_of(MESH__ENTRY_KIND__ENTRY_REACTED, ANN, CHAT, 2);
+    deliver_entry(*state, &reaction);
+    assert_true(forwards(*state, PHONE, 2, false));
 }
 
 ACK_TEST(ack_waits_only_if_every_message_is_read)
