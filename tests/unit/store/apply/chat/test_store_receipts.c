@@ -30,6 +30,29 @@ TEST(receipts_go_from_sent_to_delivered_to_read)
     fixture_destroy(r);
 }
 
+/* Returns the work of reading n messages of the other user at once. */
+static uint64_t work_of_reading(harness *r, const char *author, const char *reader, uint64_t n)
+{
+    char *chat = fixture_direct(r, author, reader);
+    fixture_hello(r, author, "phone", 0, UINT64_MAX);
+    fixture_hello(r, reader, "phone", 0, UINT64_MAX);
+    for (uint64_t i = 0; i < n; i++) {
+        fixture_send_direct(r, author, reader, "text");
+    }
+    const uint64_t before = store_work_total(store_kv_work(r->kv));
+    ASSERT_KIND(fixture_read(r, reader, chat, n), DONE);
+    const uint64_t work = store_work_total(store_kv_work(r->kv)) - before;
+    assert_int_equal(fixture_chat_state(r, author, chat)->others_read_seq, n);
+    return work;
+}
+
+TEST(receipt_in_a_direct_chat_reads_only_the_newest_message)
+{
+    harness *r = fixture_ready();
+    assert_int_equal(work_of_reading(r, "ann", "bob", 6), work_of_reading(r, "cat", "dan", 2));
+    fixture_destroy(r);
+}
+
 TEST(no_receipt_rows_are_written_unless_requested)
 {
     harness *r = fixture_ready();
