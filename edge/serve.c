@@ -106,6 +106,12 @@ static void record_pool_member(serve *s, const Mesh__PoolMember *member, mesh_ti
     }
 }
 
+static void prefetch(void *arg, const Mesh__Msg *const *messages, size_t n)
+{
+    const serve *s = arg;
+    edge_core_prefetch(s->core, messages, n);
+}
+
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now)
 {
     serve *s = arg;
@@ -514,9 +520,12 @@ static void log_unsafe_setting(void *arg, const char *what)
 
 static mesh_err start(serve *s, mesh_peer self)
 {
-    static const mesh_link_handler handler = {
-        .message = on_message, .up = on_up, .down = on_down, .stats = print_stats, .facts = print_facts
-    };
+    static const mesh_link_handler handler = { .prefetch = prefetch,
+                                               .message = on_message,
+                                               .up = on_up,
+                                               .down = on_down,
+                                               .stats = print_stats,
+                                               .facts = print_facts };
     edge_key_files_warn(s->conf, log_unsafe_setting, NULL);
     mesh_family_limits_check(s->conf, log_family_setting, NULL);
     edge_jwt_keys *keys = NULL;

@@ -54,6 +54,12 @@ static void send_sessions(serve *s, mesh_peer from, const Mesh__Msg *msg, mesh_t
     mesh_buf_fini(&text);
 }
 
+static void prefetch(void *arg, const Mesh__Msg *const *messages, size_t n)
+{
+    const serve *s = arg;
+    router_core_prefetch(s->core, messages, n);
+}
+
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now)
 {
     serve *s = arg;
@@ -179,7 +185,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 static mesh_err start(serve *s)
 {
     static const mesh_link_handler handler = {
-        .message = on_message, .up = on_up, .down = on_down, .stats = print_stats
+        .prefetch = prefetch, .message = on_message, .up = on_up, .down = on_down, .stats = print_stats
     };
     uint64_t boot = mesh_rand_seed();
     router_core_conf core_conf = { .conf = s->conf, .self = s->self, .boot = boot, .distances = &s->distances };

@@ -105,6 +105,14 @@ static void on_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
     }
 }
 
+static void prefetch(void *arg, const Mesh__Msg *const *messages, size_t n)
+{
+    const serve *s = arg;
+    if (store_database_core(s->database) != NULL) {
+        store_core_prefetch(store_database_core(s->database), messages, n);
+    }
+}
+
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now)
 {
     serve *s = arg;
@@ -289,9 +297,12 @@ static void dial_peers(serve *s)
 /* Returns 0 on success, or an exit status. A full disk at startup is not fatal: the database waits for space. */
 static int start(serve *s)
 {
-    static const mesh_link_handler handler = {
-        .message = on_message, .up = on_up, .down = on_down, .stats = print_stats, .facts = print_facts
-    };
+    static const mesh_link_handler handler = { .prefetch = prefetch,
+                                               .message = on_message,
+                                               .up = on_up,
+                                               .down = on_down,
+                                               .stats = print_stats,
+                                               .facts = print_facts };
     mesh_peer_levels_init(&s->levels, s->conf, mesh_clock_now());
     if (strncmp(s->node->endpoint, "inproc://", 9) == 0) {
         /* All nodes run in this process, so they all have this build's feature level. */

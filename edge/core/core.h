@@ -99,4 +99,11 @@ size_t edge_core_sessions(const edge_core *core);
 mesh_stats *edge_core_stats(edge_core *core);
 const mesh_ring *edge_core_ring(const edge_core *core); /* for tests */
 
+/* Loads the state that these messages will need into the CPU's cache. It only reads, and accepts any message. */
+void edge_core_prefetch(const edge_core *core, const Mesh__Msg *const *messages, size_t n);
+
+/* Fills `ids` with the next sessions that edge_core_next_ready will return, and prefetches them. Returns their number.
+ * `max` is at most MESH_TABLE_MANY. */
+size_t edge_core_peek_ready(const edge_core *core, edge_session_id *ids, size_t max);
+
 #endif

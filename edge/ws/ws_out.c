@@ -9,10 +9,13 @@
 
 #include "edge/core/compression.h"
 #include "mesh/base/num.h"
+#include "mesh/base/prefetch.h"
 
 #define CLOSE_REASON_MAX 123 /* a control frame holds 125 bytes, including the 2-byte code */
-#define SHORT_FRAME_MAX 125  /* the longest payload whose frame header has 2 bytes (RFC 6455, 5.2) */
-#define HEADER_MAX 4         /* the header of a frame with up to 65,535 bytes */
+#define PREFETCH_SOCKETS 16
+#define WSI_BYTES 1024      /* roughly the size of libwebsockets' private struct */
+#define SHORT_FRAME_MAX 125 /* the longest payload whose frame header has 2 bytes (RFC 6455, 5.2) */
+#define HEADER_MAX 4        /* the header of a frame with up to 65,535 bytes */
 
 /* ---- closing ---- */
 
@@ -240,11 +243,32 @@ mesh_ms edge_ws_tick(edge_ws *ws, mesh_time now)
     return mesh_earlier(next, ws->check_at);
 }
 
+/* Loads the next sockets that have output into the CPU's cache. */
+static void prefetch_ready(const edge_ws *ws)
+{
+    edge_session_id ids[PREFETCH_SOCKETS];
+    mesh_table_batch sockets = { 0 };
+    const size_t n = edge_core_peek_ready(ws->conf.core, ids, PREFETCH_SOCKETS);
+    for (size_t i = 0; i < n; i++) {
+        mesh_table_batch_add(&sockets, mesh_table_u64(&ids[i]));
+    }
+    mesh_table_batch_get(&sockets, ws->sockets, sizeof(edge_ws_socket));
+    for (size_t i = 0; i < n; i++) {
+        const edge_ws_socket *s = sockets.items[i];
+        if (s != NULL) {
+            mesh_prefetch(s->wsi, WSI_BYTES);
+        }
+    }
+}
+
 void edge_ws_flush(edge_ws *ws, mesh_time now)
 {
     edge_session_id id;
     ws->turn++;
-    while (edge_core_next_ready(ws->conf.core, &id)) {
+    for (size_t served = 0; edge_core_next_ready(ws->conf.core, &id); served++) {
+        if (served % PREFETCH_SOCKETS == 1) { /* a single socket has no other wait to overlap with */
+            prefetch_ready(ws);
+        }
         edge_ws_socket *s = mesh_table_get(ws->sockets, mesh_table_u64(&id));
         if (!s) {
             edge_core_closed(ws->conf.core, id, now, ws->conf.out);

@@ -48,6 +48,26 @@ void *mesh_table_touch(mesh_table *table, mesh_slice key);     /* like get, and 
 /* Like mesh_table_get for each of n keys, but faster in a large table, because the lookups wait for memory together.
  * Also prefetches the first item_size bytes of each item. */
 void mesh_table_get_many(const mesh_table *table, const mesh_slice *keys, size_t n, size_t item_size, void **items);
+
+/* Collects keys for mesh_table_get_many. Keys beyond MESH_TABLE_MANY are ignored. */
+typedef struct mesh_table_batch {
+    size_t n;
+    mesh_slice keys[MESH_TABLE_MANY];
+    void *items[MESH_TABLE_MANY];
+} mesh_table_batch;
+
+static inline void mesh_table_batch_add(mesh_table_batch *batch, mesh_slice key)
+{
+    if (batch->n < MESH_TABLE_MANY) {
+        batch->keys[batch->n++] = key;
+    }
+}
+
+static inline void mesh_table_batch_get(mesh_table_batch *batch, const mesh_table *table, size_t item_size)
+{
+    mesh_table_get_many(table, batch->keys, batch->n, item_size, batch->items);
+}
+
 /* Adds item, which must not be NULL, as the newest item. The key must not be in the table yet (asserted). */
 void mesh_table_put(mesh_table *table, mesh_slice key, void *item);
 /* Removes and returns the item with this key, or returns NULL if not found. key may point into the item. */

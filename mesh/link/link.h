@@ -53,6 +53,9 @@ typedef struct mesh_link_handler {
     void (*stats)(void *arg, mesh_buf *out); /* prints all metrics of the node for a Stats request */
     /* prints the node's facts (mesh/conf/facts.h); if NULL, the link prints only the facts common to all roles */
     void (*facts)(void *arg, mesh_buf *out);
+    /* May be NULL. Announces up to MESH_TABLE_MANY messages of a frame, so that the node can load their state into the
+     * CPU's cache. The messages are neither authorized nor validated yet, so the call must change nothing. */
+    void (*prefetch)(void *arg, const Mesh__Msg *const *messages, size_t n);
 } mesh_link_handler;
 
 /* Starts the process's ZAP handler, which authenticates connecting nodes, and tests that it rejects a random key.

@@ -10,11 +10,14 @@
 #include <string.h>
 
 #include "mesh/base/array.h"
+#include "mesh/base/num.h"
+#include "mesh/base/table.h"
 #include "mesh/conf/facts.h"
 #include "mesh/link/link_priv.h"
 #include "mesh/os/file_guard.h"
 #include "mesh/os/log.h"
 
+#define PREFETCH_MIN 3    /* fewer lookups gain nothing from waiting together */
 #define FRAME_MSGS 65536u /* a frame with more messages is malformed */
 
 static void handle_events(mesh_link *link, mesh_link_peer *peer, mesh_time now)
@@ -183,6 +186,20 @@ static bool may_send(const mesh_link *link, const mesh_link_peer *peer, const Me
     return !command || (peer->node->role == MESH_ROUTER && link->node->role == MESH_EDGE);
 }
 
+/* Announces the n messages of the frame that start at index `from`, or as many as one batch of lookups holds. */
+static void prefetch(mesh_link *link, size_t from, size_t n)
+{
+    if (link->handler.prefetch == NULL || n < PREFETCH_MIN) {
+        return;
+    }
+    const Mesh__Msg *messages[MESH_TABLE_MANY];
+    n = mesh_min(n, MESH_TABLE_MANY);
+    for (size_t i = 0; i < n; i++) {
+        messages[i] = link->inbox[from + i].msg;
+    }
+    link->handler.prefetch(link->arg, messages, n);
+}
+
 /* Handles one frame. `peer` is the sender, or NULL if no hello from the sender has been accepted yet. `rid` is the
  * sender's routing ID, or NULL if this node dialed the sender. */
 static void handle_frame(mesh_link *link, mesh_link_peer *peer, const char *rid, const char *user, mesh_slice bytes,
@@ -207,6 +224,9 @@ static void handle_frame(mesh_link *link, mesh_link_peer *peer, const char *rid,
             dialed != NULL ? mesh_link_peer_rejected(link, dialed, msg) : (void)0;
             mesh_stats_add(link->stats, LINK_STAT_DROPPED_IN, 1);
             continue;
+        }
+        if (i % MESH_TABLE_MANY == 0) {
+            prefetch(link, (size_t)i, (size_t)(n - i));
         }
         if (node_message(link, peer, msg)) {
             continue;

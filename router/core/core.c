@@ -610,3 +610,24 @@ mesh_stats *router_core_stats(router_core *core)
     mesh_stats_set(core->stats, ROUTER_STAT_STANDBY, router_core_is_standby(core));
     return core->stats;
 }
+
+void router_core_prefetch(const router_core *core, const Mesh__Msg *const *messages, size_t n)
+{
+    mesh_table_batch users = { 0 }, sessions = { 0 };
+    for (size_t i = 0; i < n; i++) {
+        const Mesh__Msg *msg = messages[i];
+        if (msg->body_case == MESH__MSG__BODY_DELIVER) {
+            for (size_t u = 0; u < msg->deliver->n_users && u < MESH_TABLE_MANY; u++) {
+                mesh_table_batch_add(&users, mesh_table_str(msg->deliver->users[u]->user));
+            }
+        } else if (msg->body_case == MESH__MSG__BODY_STATE_NEWS) {
+            mesh_table_batch_add(&users, mesh_table_str(msg->state_news->user));
+        } else if (msg->body_case == MESH__MSG__BODY_INBOX_ACK) {
+            mesh_table_batch_add(&sessions, mesh_table_u64(&msg->inbox_ack->session));
+        }
+        if (i + 1 == n || users.n + 2 > MESH_TABLE_MANY) {
+            router_registry_prefetch(core->registry, &users, &sessions);
+            users.n = sessions.n = 0;
+        }
+    }
+}

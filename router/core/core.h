@@ -69,4 +69,7 @@ bool router_core_is_standby(const router_core *core);
 bool router_core_is_drained(const router_core *core, mesh_time now);
 mesh_stats *router_core_stats(router_core *core);
 
+/* Loads the state that these messages will need into the CPU's cache. It only reads, and accepts any message. */
+void router_core_prefetch(const router_core *core, const Mesh__Msg *const *messages, size_t n);
+
 #endif

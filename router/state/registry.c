@@ -8,6 +8,7 @@
 
 #include "mesh/base/alloc.h"
 #include "mesh/base/array.h"
+#include "mesh/base/prefetch.h"
 #include "mesh/base/table.h"
 #include "router/state/types.h"
 
@@ -119,4 +120,16 @@ router_session *router_registry_at(const router_registry *registry, size_t i)
 {
     assert(i < registry->count);
     return registry->all[i];
+}
+
+void router_registry_prefetch(const router_registry *registry, mesh_table_batch *users, mesh_table_batch *sessions)
+{
+    mesh_table_batch_get(sessions, registry->by_id, sizeof(router_session));
+    mesh_table_batch_get(users, registry->users, sizeof(router_user));
+    for (size_t i = 0; i < users->n; i++) {
+        const router_user *user = users->items[i];
+        if (user != NULL) {
+            mesh_prefetch(user->sessions, sizeof(router_session));
+        }
+    }
 }

@@ -4,6 +4,7 @@
 #define ROUTER_REGISTRY_H
 
 #include "mesh/base/clock.h"
+#include "mesh/base/table.h"
 #include "mesh/conf/conf.h"
 #include "mesh/wire/wire.h"
 #include "router/state/unread.h"
@@ -90,5 +91,8 @@ size_t router_registry_count(const router_registry *registry);
 /* Returns session i, for i < router_registry_count(). The order is arbitrary: releasing a session moves the last
  * session into its position. */
 router_session *router_registry_at(const router_registry *registry, size_t i);
+
+/* Loads users, by their qualified IDs, and sessions into the CPU's cache. */
+void router_registry_prefetch(const router_registry *registry, mesh_table_batch *users, mesh_table_batch *sessions);
 
 #endif

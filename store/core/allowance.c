@@ -303,3 +303,8 @@ void store_allowance_cancel_peer(store_allowance *allowance, mesh_peer peer)
         }
     }
 }
+
+void store_allowance_prefetch(const store_allowance *allowance, mesh_table_batch *users)
+{
+    mesh_table_batch_get(users, allowance->accounts, sizeof(account));
+}

@@ -11,6 +11,7 @@
 #ifndef STORE_ALLOWANCE_H
 #define STORE_ALLOWANCE_H
 
+#include "mesh/base/table.h"
 #include "mesh/os/stats.h"
 #include "store/core/batch.h"
 
@@ -48,5 +49,8 @@ MESH_MUST mesh_err store_allowance_admit(store_allowance *allowance, const Mesh_
 /* Returns a held write whose turn has come, or NULL. With an empty batch, that is true of all. The caller frees it. */
 store_held_write *store_allowance_release(store_allowance *allowance);
 void store_allowance_cancel_peer(store_allowance *allowance, mesh_peer peer); /* cancels all responses to peer */
+
+/* Loads the accounts of these users into the CPU's cache. */
+void store_allowance_prefetch(const store_allowance *allowance, mesh_table_batch *users);
 
 #endif

@@ -137,4 +137,7 @@ mesh_stats *store_core_stats(store_core *core); /* the result is borrowed from t
  * log indexes, the slots of each shard, and the live routers. */
 void store_core_print_group(const store_core *core, mesh_buf *out);
 
+/* Loads the state that these messages will need into the CPU's cache. It only reads, and accepts any message. */
+void store_core_prefetch(const store_core *core, const Mesh__Msg *const *messages, size_t n);
+
 #endif

@@ -526,3 +526,23 @@ void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
     }
     core->out = NULL;
 }
+
+void store_core_prefetch(const store_core *core, const Mesh__Msg *const *messages, size_t n)
+{
+    mesh_table_batch payers = { 0 }, chats = { 0 }, users = { 0 };
+    for (size_t i = 0; i < n; i++) {
+        const Mesh__Msg *msg = messages[i];
+        if (msg->payer != NULL) {
+            mesh_table_batch_add(&payers, mesh_table_str(msg->payer->user));
+        }
+        if (msg->body_case == MESH__MSG__BODY_SEND || msg->body_case == MESH__MSG__BODY_SEND_MORE ||
+            msg->body_case == MESH__MSG__BODY_READ) {
+            mesh_table_batch_add(&chats, mesh_table_str(msg->key));
+        } else if (msg->body_case == MESH__MSG__BODY_INBOX_ACK) {
+            mesh_table_batch_add(&users, mesh_table_str(msg->key));
+        }
+    }
+    store_allowance_prefetch(core->allowance, &payers);
+    mesh_table_batch_get(&chats, store_chats_table(core->fsm->chats), sizeof(store_chat));
+    mesh_table_batch_get(&users, store_users_table(core->fsm->users), sizeof(store_user));
+}

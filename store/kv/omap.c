@@ -16,6 +16,8 @@
 #define TABLES 256
 #define TREES (TABLES * MESH_SLOTS)
 #define CACHED_TREES 4096  /* with fewer trees, the nodes that writes visit tend to stay in the CPU's cache */
+#define WALK_TREES 32      /* trees that store_omap_prefetch_after loads at a time */
+#define WALK_NODES 2048    /* its limit on their nodes */
 #define FILTER_WORDS 16384 /* size of the Bloom filter; a power of two */
 
 typedef struct slab {
@@ -357,6 +359,30 @@ void store_omap_prefetch(const store_omap *map, const mesh_slice *keys, size_t n
     while (running > 0) {
         running = descend(searches, running);
     }
+}
+
+/* Visits the trees level by level, so that their nodes wait for memory at the same time. */
+int32_t store_omap_prefetch_after(const store_omap *map, const store_omap_node *node)
+{
+    const store_omap_node *queue[WALK_NODES];
+    const int32_t last = node->tree + WALK_TREES < TREES ? node->tree + WALK_TREES : TREES - 1;
+    size_t n = 0;
+    for (int32_t number = node->tree; number <= last; number++) {
+        queue[n] = tree_at(map, number)->root;
+        if (queue[n] != NULL) {
+            mesh_prefetch(queue[n++], sizeof *node);
+        }
+    }
+    for (size_t i = 0; i < n && n + 2 <= WALK_NODES; i++) {
+        const store_omap_node *children[] = { queue[i]->left, queue[i]->right };
+        for (size_t c = 0; c < 2; c++) {
+            if (children[c] != NULL) {
+                queue[n++] = children[c];
+                mesh_prefetch(children[c], sizeof *node);
+            }
+        }
+    }
+    return last;
 }
 
 /* ---- changes ---- */

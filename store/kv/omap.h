@@ -56,6 +56,9 @@ store_omap_node *store_omap_prev(const store_omap_node *node);
 
 /* Loads the nodes that store_omap_put will visit for n keys into the CPU's cache. n is at most STORE_OMAP_PREFETCH. */
 void store_omap_prefetch(const store_omap *map, const mesh_slice *keys, size_t n);
+/* Loads the nodes of the tree of `node` and of the next trees into the CPU's cache, for a walk in key order. Returns
+ * the number of the last such tree, to be compared with store_omap_node.tree. */
+int32_t store_omap_prefetch_after(const store_omap *map, const store_omap_node *node);
 /* Returns the node for key, creating it with an empty value and tag 0 if needed. Sets *added_p if it was created. In
  * both cases the node now borrows its key from `key`. */
 store_omap_node *store_omap_put(store_omap *map, mesh_slice key, bool *added_p);

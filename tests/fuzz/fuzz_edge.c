@@ -74,6 +74,7 @@ static void step(fuzz_cluster *c, unsigned kind, unsigned n, mesh_slice bytes, m
 {
     const Mesh__Msg *msg = kind == ROUTER ? decode(&bytes, arena) : NULL;
     if (msg != NULL) {
+        edge_core_prefetch(c->edge, &msg, 1);
         edge_core_message(c->edge, c->router, msg, bytes, c->now, c->out);
     } else if ((kind == JSON || kind == PROTOBUF) && edge.clients[kind - JSON] != 0) {
         edge_core_input(c->edge, edge.clients[kind - JSON], bytes, c->now, c->out);

@@ -50,7 +50,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                 ((Mesh__Msg *)msg)->corr = latest.corr;
             }
             fuzz_grow((Mesh__Msg *)msg, &packed, arena);
-            router_core_message(core, from, (const Mesh__Msg *)msg, packed, now, out);
+            const Mesh__Msg *decoded = (const Mesh__Msg *)msg;
+            router_core_prefetch(core, &decoded, 1);
+            router_core_message(core, from, decoded, packed, now, out);
         }
         (void)router_core_turn(core, now, out);
         (void)router_core_hints(core, now, out);

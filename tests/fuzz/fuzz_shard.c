@@ -173,6 +173,7 @@ static void receive(shard *s, mesh_peer from, mesh_slice packed)
         mesh_link_audit_asked(&s->operator_link, msg);
     }
     s->has_foreign_rows = s->has_foreign_rows || msg->body_case == MESH__MSG__BODY_SLOT_ROWS;
+    store_core_prefetch(s->core, &(const Mesh__Msg *){ msg }, 1);
     store_core_message(s->core, from, msg, packed, s->now, s->out);
     run(s, TURNS, TURN_MS);
 }

@@ -88,7 +88,9 @@ static void run_input(store_core *core, sim_disk *disk, mesh_time now, mesh_slic
         if (mesh_wire_unpack(&mesh__msg__descriptor, packed, arena, &msg) == MESH_OK) {
             fix_raft_ids(core, (Mesh__Msg *)msg);
             fuzz_grow((Mesh__Msg *)msg, &packed, arena);
-            store_core_message(core, from, (const Mesh__Msg *)msg, packed, now, out);
+            const Mesh__Msg *decoded = (const Mesh__Msg *)msg;
+            store_core_prefetch(core, &decoded, 1);
+            store_core_message(core, from, decoded, packed, now, out);
         }
         turns(core, disk, now, out, arena);
     }

@@ -45,10 +45,14 @@ static mesh_err write_part(store_kv *kv, const kv_part *part)
 {
     leveldb_writebatch_clear(kv->group);
     const store_omap_node *ahead = store_omap_first(part->map);
+    int32_t loaded = -1;
     for (size_t i = 0; i < KV_PREFETCH_ROWS; i++) {
         ahead = prefetch_row(ahead);
     }
     for (const store_omap_node *n = store_omap_first(part->map); n != NULL; n = store_omap_next(n)) {
+        if (ahead != NULL && ahead->tree > loaded) {
+            loaded = store_omap_prefetch_after(part->map, ahead);
+        }
         ahead = prefetch_row(ahead);
         if (!n->tombstone) {
             leveldb_writebatch_put(kv->group, (const char *)n->key.data, n->key.size, (const char *)n->value.data,

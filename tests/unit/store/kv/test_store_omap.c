@@ -188,6 +188,7 @@ TEST(keys_are_ordered_across_tables_and_slots)
             store_omap_prefetch(map, keys + i / 2, 2);
             if (mesh_rand_below(&r, one_in) == 0) {
                 nodes[i] = store_omap_put(map, keys[i], &added);
+                assert_true(store_omap_prefetch_after(map, nodes[i]) >= nodes[i]->tree);
             } else if (nodes[i] != NULL) {
                 store_omap_delete(map, nodes[i]);
                 nodes[i] = NULL;
