@@ -13,6 +13,8 @@ export const FIGURES = {
   main_production: ['1:1 messages with TLS, read receipts, 10,000 users and 3 replicas', 'messages/s'],
   main_production_cpu: ['CPU of all nodes per message with TLS', 'µs'],
   main_tls_cost: ['CPU of one process per message with TLS, relative to without', 'times'],
+  main_no_receipts: ['1:1 messages without read receipts, 10,000 users, one process', 'messages/s'],
+  main_no_receipts_cpu: ['CPU of that process per message without receipts', 'µs'],
   main_many_serve: ['1:1 messages with read receipts, 10,000 users, one process', 'messages/s'],
   main_many_serve_cpu: ['CPU of that process per message', 'µs'],
   main_many: ['The same with a process per node', 'messages/s'],

@@ -76,6 +76,7 @@ const WORKLOADS = {
     results: (m, control) => ({ _cost: throughput(m)._cpu / throughput(control)._cpu }),
   },
   many_serve: { load: MANY, users: 10000, long: true, results: throughput },
+  no_receipts: { load: 'direct --rate 20000 --in-flight 500', users: 10000, long: true, results: throughput },
   many: { load: MANY, users: 10000, shape: ONE_SHARD, long: true, results: withStores },
   many_replicas: { load: MANY, users: 10000, shape: { ...ONE_SHARD, replicas: 3 }, long: true, results: withStores },
   mix: { load: 'mix --rate 20000 --in-flight 500', users: 4000, shape: ONE_SHARD, long: true, results: withStores },
