@@ -30,7 +30,7 @@ def _key_of(line: str) -> bytes:
     text = line.removeprefix("whsec_").rstrip("=")
     if not re.fullmatch(r"[A-Za-z0-9+/_-]+", text) or len(text) % 4 == 1:
         raise ValueError(f"{_BAD_SECRET}, which is Base64")
-    return base64.urlsafe_b64decode(text + "=" * (-len(text) % 4))
+    return base64.b64decode(text.replace("-", "+").replace("_", "/") + "=" * (-len(text) % 4))
 
 
 def _header_of(headers: Headers, name: str) -> bytes:
