@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/limit/load_shed.h"
 #include "edge/limit/rate_user.h"
 #include "edge/session/core_state.h"
 #include "mesh/base/alloc.h"
@@ -16,6 +17,7 @@ typedef struct unclaimed_read {
     const char *key;
     Mesh__Msg__BodyCase response_type;
     mesh_buf response; /* encoded; empty until it arrives */
+    mesh_ms arrived_at;
 } unclaimed_read;
 
 struct edge_read_series {
@@ -102,11 +104,14 @@ bool edge_read_series_claim(const edge_ctx *ctx, edge_read_series *series, const
     series->n_unclaimed--;
     series->stored_bytes -= read.response.size;
     series->claimed = read.response;
+    if (ctx->turn->now.mono - read.arrived_at > EDGE_READ_AHEAD_MS) {
+        mesh_buf_fini(&series->claimed);
+    }
     edge_request *r = edge_pending_find(ctx->core, read.corr);
     if (r != NULL) {
         r->unclaimed = false;
     }
-    return r != NULL || read.response.size > 0;
+    return r != NULL || series->claimed.size > 0;
 }
 
 /* Half of the session's requests remain for its client. A read ahead is never postponed. */
@@ -119,6 +124,10 @@ static bool has_room(const edge_read_series *series, const edge_session *s)
 bool edge_read_series_send_ahead(const edge_ctx *ctx, edge_read_series *series, Mesh__Msg *msg, const char *key,
                                  Mesh__Msg__BodyCase answer)
 {
+    const uint32_t shard = mesh_ring_shard_of(ctx->core->ring, key);
+    if (edge_load_shed_is_slow(ctx->core->load_shed, shard, ctx->turn->now.mono)) {
+        return false; /* its few places are for requests that are certainly needed */
+    }
     if (!has_room(series, ctx->session) || !edge_rate_user_deposit(ctx->turn, ctx->core, ctx->session)) {
         return false;
     }
@@ -141,7 +150,7 @@ size_t edge_read_series_depth(size_t chats, size_t used, size_t limit)
     return mesh_min(chats * left / mesh_max(used, 1), chats * DEPTH_PER_CHAT);
 }
 
-static void store_response(edge_read_series *series, uint64_t corr, const Mesh__Msg *response)
+static void store_response(edge_read_series *series, uint64_t corr, const Mesh__Msg *response, mesh_ms now)
 {
     const size_t size = mesh_wire_size(response);
     if (series->stored_bytes + size > EDGE_READ_AHEAD_BYTES) {
@@ -151,6 +160,7 @@ static void store_response(edge_read_series *series, uint64_t corr, const Mesh__
         unclaimed_read *read = unclaimed_at(series, i);
         if (read->corr == corr) {
             mesh_wire_pack(response, &read->response);
+            read->arrived_at = now;
             series->stored_bytes += size;
             return;
         }
@@ -167,7 +177,7 @@ const Mesh__Msg *edge_read_series_take(const edge_ctx *ctx, const edge_request *
         series->type->charge(ctx, series->state, response);
     }
     if (r->unclaimed) {
-        store_response(series, r->corr, response);
+        store_response(series, r->corr, response, ctx->turn->now.mono);
         return NULL;
     }
     while (series->type->on_response(ctx, series->state, response)) {

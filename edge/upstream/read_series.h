@@ -14,6 +14,7 @@
 
 #define EDGE_READ_AHEAD_MAX 40              /* unclaimed reads of a series */
 #define EDGE_READ_AHEAD_BYTES (128u * 1024) /* their stored responses; a further one is dropped, and read again */
+#define EDGE_READ_AHEAD_MS 500 /* an older one is read again, because its messages may have been edited or deleted */
 
 typedef struct edge_read_series_type {
     /* Handles the awaited response, like an edge_on_response. It then awaits or claims one read, or responds. */
@@ -34,7 +35,7 @@ void *edge_read_series_copy(const edge_read_series *series, const void *message)
 /* Awaits r, a read that the handler has just sent. */
 void edge_read_series_await(edge_read_series *series, edge_request *r);
 /* Awaits the oldest unclaimed read, if it has this key and response type. Returns false if it has not, or if it was
- * lost. The handler must then send the read itself. */
+ * lost or is too old. The handler must then send the read itself. */
 bool edge_read_series_claim(const edge_ctx *ctx, edge_read_series *series, const char *key, Mesh__Msg__BodyCase answer);
 /* Sends a read ahead. Returns false if a limit of the series, the session, the user or the shard prevents it. */
 bool edge_read_series_send_ahead(const edge_ctx *ctx, edge_read_series *series, Mesh__Msg *msg, const char *key,

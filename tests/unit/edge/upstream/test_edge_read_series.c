@@ -310,6 +310,22 @@ EDGE_TEST(client_gets_one_page_if_all_reads_fail)
     }
 }
 
+EDGE_TEST(old_responses_are_read_again_and_a_slow_shard_gets_no_read_ahead)
+{
+    world *w = *state;
+    const edge_session_id id = login(w);
+    stores st = { 0 };
+    start_parallel_reads(w, id, &st);
+    for (size_t i = 1; i < w->n_sent; i++) {
+        serve(w, &st, i);
+    }
+    const unsigned second = number_of(w->sent[1].msg->key);
+    w->now.mono += EDGE_READ_AHEAD_MS + 1;
+    serve(w, &st, 0);
+    assert_int_equal(edge_collect(w), 1);
+    assert_int_equal(number_of(w->sent[0].msg->key), second);
+}
+
 EDGE_TEST(responses_beyond_the_byte_limit_are_dropped_and_read_again)
 {
     world *w = *state;
