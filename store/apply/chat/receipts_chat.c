@@ -210,9 +210,9 @@ static bool notify_authors(store_fsm *fsm, const store_chat *chat, const store_r
     const store_member *notified[STORE_RECEIPTS_AUTHORS];
     uint64_t misses = fsm->cold_misses;
     size_t n = 0;
-    /* With two members, only the other one can be notified, and has usually written the newest message. The older ones
-     * may be on the disk. */
-    const bool is_pair = chat->n_members == 2 && fsm->level >= STORE_GROUP_LEVEL_V2;
+    /* A receipt from one of two members concerns only the other, who has usually written the newest message. The older
+     * ones may be on the disk. */
+    const bool is_pair = change->member != NULL && chat->n_members == 2 && fsm->level >= STORE_GROUP_LEVEL_V2;
     for (uint64_t step = 0; step < r->upto - r->above && fsm->error == MESH_OK; step++) {
         const uint64_t seq = is_pair ? r->upto - step : r->above + 1 + step;
         if (*bytes > STORE_RECEIPTS_BYTES && fsm->level >= STORE_GROUP_LEVEL_V1) {

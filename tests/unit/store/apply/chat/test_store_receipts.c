@@ -53,6 +53,21 @@ TEST(receipt_in_a_direct_chat_reads_only_the_newest_message)
     fixture_destroy(r);
 }
 
+TEST(rejoining_a_group_of_two_notifies_both_authors)
+{
+    harness *r = fixture_ready();
+    char *room = fixture_qualify(r, "room");
+    fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
+    fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
+    fixture_create(r, "ann", "room", "c1", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_post_text(r, "ann", "room", "two");
+    fixture_post_text(r, "bob", "room", "three");
+    ASSERT_KIND(fixture_edit(r, "ann", "room", "e1", MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
+    ASSERT_KIND(fixture_edit(r, "ann", "room", "e2", MESH__EDIT_OP__EDIT_ADD, "bob"), SENT);
+    assert_true(fixture_chat_state(r, "ann", room)->others_read_seq > 3);
+    fixture_destroy(r);
+}
+
 TEST(no_receipt_rows_are_written_unless_requested)
 {
     harness *r = fixture_ready();
