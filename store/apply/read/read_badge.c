@@ -18,6 +18,7 @@ typedef struct badge {
     uint64_t now_ms;
     uint64_t unread;
     bool is_loud;
+    bool is_partial; /* the scan has ended at its limit */
 } badge;
 
 static mesh_err add_chat(badge *b, const char *chat, const Store__UserChatRow *row)
@@ -56,9 +57,9 @@ static mesh_err scan_chats(badge *b)
             err = add_chat(b, chat, row);
         }
     }
-    const bool is_complete = !scan.valid;
+    b->is_partial = scan.valid;
     err = store_scan_close(&scan, err);
-    if (err == MESH_OK && is_complete) {
+    if (err == MESH_OK && !b->is_partial) {
         b->user->has_no_requests = !has_requests;
     }
     return err;
@@ -103,8 +104,13 @@ mesh_err store_read_badge(store_fsm *fsm, mesh_arena *arena, store_user *user, u
     mesh_err err = add_totals(&b, &is_counted);
     /* The totals do not say whether their chats are muted. */
     if (err == MESH_OK && (!is_counted || (loud_p != NULL && !b.is_loud && b.unread > 0))) {
+        const uint64_t total = b.unread;
         b.unread = 0;
         err = scan_chats(&b);
+        if (b.is_partial && b.unread < total) { /* the chats beyond the scan may not be muted */
+            b.unread = total;
+            b.is_loud = true;
+        }
     }
     *badge_p = (uint32_t)mesh_min(b.unread, UINT32_MAX);
     if (loud_p != NULL) {

@@ -2,7 +2,7 @@
  *
  * A guest may read it only if the user is in one of the guest's latest groups or direct chats. The edge first asks the
  * guest's shard for those chats, and then passes them to the other user's shard. Both shards read only their user's own
- * rows, so the cost does not depend on the number of shards. */
+ * rows, so the cost does not depend on the number of shards. The edge tries a few chats before it asks for all. */
 #include <string.h>
 
 #include "store/apply/common/entry.h"

@@ -334,9 +334,8 @@ static mesh_err add_rows(builder *m, store_scan *scan, uint64_t after, uint64_t 
     return err;
 }
 
-/* Collects the unseen inbox entries from `upto` down to above `after`, and then those of the backlog. The scan normally
- * stops at the entries that earlier notifications covered. If it has found a newer unseen message, it includes those
- * entries too. */
+/* Collects the unseen inbox entries from `upto` down to above `after`, and then those of the backlog. The entries that
+ * earlier notifications covered are read only if there is a newer unseen message. */
 static mesh_err read_inbox(builder *m, uint64_t after, uint64_t upto, const store_push_backlog *backlog)
 {
     const uint64_t seen = store_push_seen_upto(m->user), settled = settled_upto(m->user);

@@ -116,6 +116,31 @@ TEST(an_unread_chat_in_the_totals_keeps_the_notification)
     fixture_destroy(r);
 }
 
+TEST(an_unread_chat_beyond_the_scan_keeps_the_notification)
+{
+    harness *r = fixture_with_phone();
+    char name[16];
+    for (int i = 0; i <= STORE_PUSH_BADGE_CHATS; i++) {
+        snprintf(name, sizeof name, "group%04d", i);
+        fixture_create(r, "bob", name, name, "ann", MESH__HISTORY_RULE__HISTORY_ALL);
+        fixture_clear_seen(r);
+    }
+    fixture_post_text(r, "ann", name, "in the last chat by ID");
+    for (int i = 0; i < 20; i++) { /* moves that chat from the open chats into the totals */
+        snprintf(name, sizeof name, "group%04d", i);
+        fixture_post_text(r, "bob", name, "own");
+    }
+    see_all(r);
+    fixture_post_text(r, "ann", name, "announced");
+    assert_int_equal(build_job(r).job->badge, 2);
+    notify(r);
+    fixture_clear_seen(r);
+    ASSERT_KIND(fixture_read(r, "bob", fixture_qualify(r, name), 3), DONE);
+    fixture_sleep(r, SOON);
+    assert_null(fixture_job(r, NULL));
+    fixture_destroy(r);
+}
+
 static harness *with_announced_messages(void)
 {
     harness *r = fixture_with_phone();
