@@ -5,7 +5,6 @@
 
 #include "mesh/base/num.h"
 #include "mesh/msg/chat_list.h"
-#include "mesh/text/json.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/cold_ids.h"
 #include "store/apply/common/names.h"
@@ -464,20 +463,26 @@ static bool has_list(store_prediction *p, store_user *user)
 static void filtered_chats(store_prediction *p, store_user *user, const Mesh__UserChats *ask)
 {
     const store_chat_walk walk = store_chat_walk_next(p->arena, user, ask, STORE_CHAT_WALK_FILTER_SCAN);
-    size_t loaded = 0;
-    for (size_t i = 0; i < walk.n && loaded <= page_rows(ask->limit, MESH_CHAT_LIST_MAX / 2); i++) {
+    const Mesh__ChatFilter *filter = ask->filter;
+    const bool is_narrowed = filter->tag[0] != '\0' || filter->unread || filter->archived;
+    size_t candidates = 0;
+    for (size_t i = 0; i < walk.n && candidates <= page_rows(ask->limit, MESH_CHAT_LIST_MAX / 2); i++) {
         const char *id = walk.chats[i].chat;
         mesh_slot slot;
         store_key key;
         if (!store_prediction_owns(p, id, &slot)) {
+            candidates += is_narrowed ? 0 : 1;
             continue;
         }
         const store_chat *chat = store_chats_cached(p->fsm->chats, id);
         store_key_chat(&key, slot, id);
         const Store__ChatRow *row = chat == NULL ? store_prediction_load(p, &key, &store__chat_row__descriptor) : NULL;
-        if (row != NULL && row->metadata[0] != '\0' && mesh_json_contains(row->metadata, ask->filter->metadata)) {
+        const uint64_t before = store_fsm_work(p->fsm);
+        const bool matches = row != NULL && store_metadata_filter_contains(p->fsm, row->metadata, filter->metadata);
+        p->work += store_fsm_work(p->fsm) - before;
+        if (matches) {
             chat = store_prediction_chat(p, id);
-            loaded++;
+            candidates++;
         }
         if (chat != NULL && chat->channel) {
             store_predict_member_access(p, chat, user->id);

@@ -13,7 +13,7 @@ bool store_metadata_filter_is_set(const char *filter)
     return filter[0] != '\0' && strcmp(filter, "{}") != 0;
 }
 
-static bool contains(store_fsm *fsm, const char *metadata, const char *filter)
+bool store_metadata_filter_contains(store_fsm *fsm, const char *metadata, const char *filter)
 {
     if (metadata == NULL || metadata[0] == '\0') {
         return false;
@@ -26,7 +26,7 @@ bool store_metadata_filter_matches(store_fsm *fsm, const store_chat *chat, const
                                    const char *filter)
 {
     return !store_metadata_filter_is_set(filter) ||
-           (store_member_present(member) && contains(fsm, chat->metadata, filter));
+           (store_member_present(member) && store_metadata_filter_contains(fsm, chat->metadata, filter));
 }
 
 /* Loads the chat, unless its row shows that it does not match. Errors: MESH_NOT_FOUND in that case, or if there is no
@@ -41,7 +41,8 @@ static mesh_err load_candidate(store_fsm *fsm, const char *id, const char *filte
     if (err != MESH_OK) {
         return err;
     }
-    return contains(fsm, row->metadata, filter) ? store_chats_get(fsm->chats, id, chat_p) : MESH_NOT_FOUND;
+    return store_metadata_filter_contains(fsm, row->metadata, filter) ? store_chats_get(fsm->chats, id, chat_p)
+                                                                      : MESH_NOT_FOUND;
 }
 
 mesh_err store_metadata_filter_check(store_fsm *fsm, mesh_arena *arena, const char *chat, const char *user,
@@ -59,7 +60,7 @@ mesh_err store_metadata_filter_check(store_fsm *fsm, mesh_arena *arena, const ch
         return MESH_OK;
     }
     store_work_count(store_kv_work(fsm->kv), STORE_WORK_STEP, 0);
-    *may_p = contains(fsm, found->metadata, filter);
+    *may_p = store_metadata_filter_contains(fsm, found->metadata, filter);
     if (*may_p) {
         const store_member *member = found->deleted ? store_subscriber_lookup_last(found, user)
                                                     : store_subscriber_lookup(fsm, arena, found, user);

@@ -7,6 +7,8 @@
 
 #include "store/apply/model/fsm_state.h"
 
+/* Compares metadata, which may be NULL, with the filter, and counts that work. */
+bool store_metadata_filter_contains(store_fsm *fsm, const char *metadata, const char *filter);
 /* Returns true if the metadata that `member` sees contains the filter. */
 bool store_metadata_filter_matches(store_fsm *fsm, const store_chat *chat, const store_member *member,
                                    const char *filter);

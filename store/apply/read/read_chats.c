@@ -23,14 +23,15 @@
 #define NEWEST 2000u    /* newest inbox entries searched for recently active chats */
 #define ROWS_MAX 100000 /* chat rows, including chats that the user has left or that have ended */
 
-/* Adds a chat to the list, unless it has ended. A partial list omits all chats that the user has left. */
+/* Adds a chat to the list, unless it has ended. A partial list omits the chats that the user has left, except
+ * for encrypted direct chats. */
 static void add(store_user *user, mesh_slice chat, const Store__UserChatRow *row)
 {
     char id[MESH_QID_MAX + 1] = "";
     memcpy(id, chat.data, mesh_min(chat.size, MESH_QID_MAX));
     const bool has_ended = store_ended_chats_omits(id, row);
-    if ((has_ended && row->import_seq == 0) ||
-        (row->standing == STORE_STANDING_LEFT && store_recent_is_partial(user->recent))) {
+    const bool is_dispensable = row->standing == STORE_STANDING_LEFT && !store_ended_chats_always_lists(id, row);
+    if ((has_ended && row->import_seq == 0) || (is_dispensable && store_recent_is_partial(user->recent))) {
         return;
     }
     store_recent_add(user->recent, chat, row->inbox_seq);
@@ -217,9 +218,6 @@ static mesh_err may_match(store_fsm *fsm, mesh_arena *arena, const Mesh__UserCha
            (filter->kind == MESH__KIND_FILTER__KIND_DIRECT) == mesh_id_is_direct(chat);
     /* The tag rules out the most chats, so it is checked before the other rows are read. */
     mesh_err err = *may && filter->tag[0] != '\0' ? has_tag(fsm, arena, ask, chat, may) : MESH_OK;
-    if (*may) {
-        err = store_metadata_filter_check(fsm, arena, chat, ask->user, filter->metadata, may);
-    }
     if (!*may || err != MESH_OK) {
         return err;
     }
@@ -231,7 +229,12 @@ static mesh_err may_match(store_fsm *fsm, mesh_arena *arena, const Mesh__UserCha
         err = store_totals_count(fsm, arena, fsm->slot, ask->user, chat, &counts);
         *may = err == MESH_OK && (counts.unread > 0 || counts.unsure);
     }
-    return err;
+    if (!*may || !store_metadata_filter_is_set(filter->metadata)) {
+        return err;
+    }
+    /* The metadata is last, because a match loads the chat. A former member sees none, and must not pay for it. */
+    *may = row.standing != STORE_STANDING_LEFT;
+    return *may ? store_metadata_filter_check(fsm, arena, chat, ask->user, filter->metadata, may) : MESH_OK;
 }
 
 /* Selects the chats of a page, and sets the page's n_chats, has_more and next_page_token. */

@@ -13,9 +13,14 @@ static bool has_ended(const Store__UserChatRow *row)
            (store_entry_user_is_subscriber(row) || (row->cleared_seq != 0 && row->cleared_seq >= row->last_seq));
 }
 
+bool store_ended_chats_always_lists(const char *chat, const Store__UserChatRow *row)
+{
+    return row->encrypted && mesh_id_is_direct(chat);
+}
+
 bool store_ended_chats_omits(const char *chat, const Store__UserChatRow *row)
 {
-    return has_ended(row) && !(row->encrypted && mesh_id_is_direct(chat));
+    return has_ended(row) && !store_ended_chats_always_lists(chat, row);
 }
 
 static void update_feed(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *row)

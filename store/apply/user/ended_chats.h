@@ -14,8 +14,10 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Returns true if the chat list omits the chat of this row. It keeps an encrypted direct chat that has ended: a device
- * looks there before it writes to a user, and would otherwise send plaintext. */
+/* Returns true for an encrypted direct chat, which the list keeps when it has ended. A device looks there before it
+ * writes to a user, and would otherwise send plaintext. */
+bool store_ended_chats_always_lists(const char *chat, const Store__UserChatRow *row);
+/* Returns true if the chat of this row has ended, and the list omits it. */
 bool store_ended_chats_omits(const char *chat, const Store__UserChatRow *row);
 
 /* Call after a change of the row that can end the chat or list it again. Updates the state feed, and removes an ended

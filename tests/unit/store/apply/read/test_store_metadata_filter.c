@@ -104,6 +104,23 @@ TEST(former_member_cannot_probe_the_metadata)
     fixture_destroy(r);
 }
 
+TEST(former_member_pays_the_same_for_a_right_and_a_wrong_guess)
+{
+    harness *r = fixture_ready();
+    create(r, "ticket", "{\"pin\":1}");
+    ASSERT_KIND(fixture_edit(r, "ann", "ticket", fixture_id(r), MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
+    const char *guesses[] = { "{\"pin\":1}", "{\"pin\":2}" };
+    uint64_t work[2];
+    for (size_t i = 0; i < 2; i++) {
+        restart(r);
+        const uint64_t before = store_work_total(store_kv_work(r->kv));
+        assert_int_equal(candidates(r, guesses[i], 5)->n_chats, 0);
+        work[i] = store_work_total(store_kv_work(r->kv)) - before;
+    }
+    assert_int_equal(work[0], work[1]);
+    fixture_destroy(r);
+}
+
 TEST(chat_of_another_shard_stays_a_candidate)
 {
     pair *p = pair_new();
