@@ -5,6 +5,7 @@ that takes most of their CPU time. Everything else, such as proxies, TLS and tim
 """
 
 import contextlib
+import functools
 import queue
 import ssl
 import time
@@ -21,6 +22,17 @@ MAX_IN_FLIGHT = 100  # as in httpx; further requests wait for up to their timeou
 IDLE_S = 5.0  # as in httpx; the next request closes a connection that was unused for longer
 _LIMITS = httpx.Limits(max_connections=2, keepalive_expiry=IDLE_S)  # of a client: to parley, and to a bucket
 _FULL = f"all {MAX_IN_FLIGHT} connections are in use"
+_API_URLS = 256  # more than there are request types
+
+
+@functools.lru_cache(maxsize=_API_URLS)
+def _parse(url: str) -> httpx.URL:
+    return httpx.URL(url)
+
+
+def _url_of(url: str) -> httpx.URL | str:
+    """Parses the URL of each request type once. A file's signed link has a query, and is not kept."""
+    return url if "?" in url else _parse(url)
 
 
 class _Clients[C: (httpx.Client, httpx.AsyncClient)]:
@@ -91,7 +103,7 @@ class Pool:
             with self._clients.borrow() as client:
                 while stale := self._clients.take_stale():
                     stale.close()
-                return client.request(method, url, timeout=timeout, **options)
+                return client.request(method, _url_of(url), timeout=timeout, **options)
         finally:
             self._turns.put(None)
 
@@ -121,7 +133,7 @@ class AsyncPool:
             with self._clients.borrow() as client:
                 while stale := self._clients.take_stale():
                     await stale.aclose()
-                return await client.request(method, url, **options)
+                return await client.request(method, _url_of(url), **options)
         finally:
             self._turns.release()
 
