@@ -19,6 +19,7 @@ const LONG = '\ufdfa'.repeat(100000); // the longest text, of the character with
 const LIST_MAX = 10000; // chats, bans, contacts and blocked users
 const ROOM = 20; // left free in each list, so that requests can add to it
 const BURST = 100;
+const RECEIPTS_INBOX = 1024; // STORE_RECEIPTS_INBOX: with more new entries, a new device scans all chats
 
 const server = new Server();
 const transport = (name) => transports.find((t) => t.name === name);
@@ -164,8 +165,10 @@ test('receipts do not read every long message, and hiding them pays for all chat
   await post('chat.add', { chat, members: ['author'] }, 'reader');
   author.stop();
   reader.stop();
+  // A receipt reads the messages from the newest on, until it finds one of the other member.
+  await post('send', { chat, body: LONG }, 'author');
   let seq;
-  for (const body of [LONG.slice(0, 80000), LONG, LONG, LONG]) ({ seq } = await post('send', { chat, body }, 'author'));
+  for (const body of [LONG, LONG, LONG.slice(0, 80000)]) ({ seq } = await post('send', { chat, body }, 'reader'));
   await post('read', { chat, seq }, 'reader');
   const hide = await measure(() => post('settings', { hide_read: true }, 'reader'));
   const show = await measure(() => post('settings', { hide_read: false }, 'reader'));
@@ -232,6 +235,11 @@ test('the store charges a login for its chat list and its scan for delivery rece
   await login();
   const list = await login();
   await post('send', { chat: chats.bans, body: 'x' });
+  assert.ok((await login()).done - list.done < TOKEN, 'one new message causes no scan');
+  await post('chat.add', { chat: chats.bans, members: ['writer'] });
+  const writer = await connect('writer');
+  await repeat(writer, RECEIPTS_INBOX, 'send', () => ({ chat: chats.bans, body: 'x' }));
+  writer.stop();
   const scan = await login();
   assert.ok(scan.done - list.done > 100 * TOKEN);
   for (const { done, charged } of [list, scan])
