@@ -1,4 +1,4 @@
-/* Prefetches sessions. With thousands of users, each lookup misses the CPU's cache, so many are started together. */
+/* Prefetches sessions. With thousands of users, a lookup misses the CPU's cache, so the lookups run in batches. */
 #include "edge/core/core.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/pending.h"

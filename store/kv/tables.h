@@ -13,16 +13,19 @@
  * chat      The table's position, from 1, in the deletion of a chat's rows (store/apply/chat/delete_chat.h). Its keys
  *           must start with a chat ID and a zero byte. 0 if the deletion does not scan the table.
  * filtered  Whether the lookup filter (store/kv/leveldb/kv_filter.h) covers the table. That pays off if every new
- * message looks up an absent key in it. owner     Whose ID a key starts with: CHAT, USER, EITHER or NOBODY. The ID
- * itself cannot tell, because applications choose both kinds. export    Whether a user's export
- * (edge/api/export_walk.h) has the table's data about that user, or why not. EXPORTED  It has, except for secrets,
- * other users' data and the positions of delivery. DERIVED   The rows copy, count or index exported data. For example,
- * the state feed has a user's bans. WORK      The rows describe a background task. OTHERS    The rows reveal what other
- * users have done in private, such as a block or a forward. NO_USER   The rows name no user. drop      Whether `parley
- * store salvage --drop-row` may delete a row. Its absence must be a normal state that grants nothing, contradicts no
- * other row, and reuses no number that clients have seen. For example, a ban's clean-up and the cleaning of files find
- * messages through DEDUPE, and a DEVICE row requires its TARGET. The rows that store/apply/row_repair.h repairs need no
- * drop.
+ *           message looks up an absent key in it.
+ * owner     Whose ID a key starts with: CHAT, USER, EITHER or NOBODY. The ID itself cannot tell, because applications
+ *           choose both kinds.
+ * export    Whether a user's export (edge/api/export_walk.h) has the table's data about that user, or why not.
+ *             EXPORTED  It has, except for secrets, other users' data and the positions of delivery.
+ *             DERIVED   The rows copy, count or index exported data. For example, the state feed has a user's bans.
+ *             WORK      The rows describe a background task.
+ *             OTHERS    The rows reveal what other users have done in private, such as a block or a forward.
+ *             NO_USER   The rows name no user.
+ * drop      Whether `parley store salvage --drop-row` may delete a row. Its absence must be a normal state that grants
+ *           nothing, contradicts no other row, and reuses no number that clients have seen. For example, a ban's
+ *           clean-up and the cleaning of files find messages through DEDUPE, and a DEVICE row requires its TARGET. The
+ *           rows that store/apply/row_repair.h repairs need no drop.
  *
  * Keep the letters in ascending order. JOURNAL must sort after every table that moves. Danger: the letters are stored
  * on disk, and the columns `slot` and `chat` affect how log entries are applied. To change them, follow rule 6 in

@@ -72,7 +72,7 @@ TEST_WITH(pong_reveals_a_lost_last_entry, client_steps_setup, client_teardown)
     assert_int_equal(f->requests[0]->body_case, CLIENT__REQUEST__BODY_PING);
     pong(f, f->requests[0]->id, 4);
     /* The pong says that the inbox ends at entry 4, which the client lacks. That entry may still be in flight, so the
-     * client stays connected for now. */
+     * client stays connected. */
     assert_int_equal(client_session_state(f->s), CLIENT_READY);
     f->now += CLIENT_GAP_RECHECK_MS;
     client_session_turn(f->s, f->now);

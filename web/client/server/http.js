@@ -17,7 +17,7 @@ const utf8 = new TextDecoder();
 
 /** @param {typeof http | typeof https} protocol */
 function agentOf({ Agent, globalAgent }) {
-  // Like fetch, the global agent has the proxies of the environment only if Node was told to use them.
+  // Like fetch, the global agent has the proxies of the environment only if Node's proxy support is enabled.
   const proxyEnv = /** @type {any} */ (globalAgent).options?.proxyEnv;
   return new Agent({ keepAlive: true, maxSockets: MAX_CONNECTIONS, timeout: IDLE_MS, ...(proxyEnv && { proxyEnv }) });
 }

@@ -177,7 +177,7 @@ static mesh_buf search_all(world *w, edge_session_id id, stores *st, unsigned li
     return pages;
 }
 
-/* Returns a session with so many requests in flight that it cannot read ahead. */
+/* Returns a session that cannot read ahead, because half of its requests are in flight. */
 static edge_session_id login_busy(world *w)
 {
     const edge_session_id id = login_at(w, EDGE_JSON, "busy", 0);
