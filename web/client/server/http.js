@@ -1,6 +1,7 @@
 // Entry point of @parley/client/server/http. It is separate so that the rest loads in runtimes without node:http.
 import http from 'node:http';
 import https from 'node:https';
+import { urlToHttpOptions } from 'node:url';
 import { promisify } from 'node:util';
 import { brotliDecompress, unzip } from 'node:zlib';
 
@@ -39,16 +40,25 @@ function responseOf(url, { statusCode: status = 0, headers }, bytes) {
   };
 }
 
+/** @param {string} url */
+function targetOf(url) {
+  const { hostname, port, path } = urlToHttpOptions(new URL(url));
+  return { url, options: { hostname, port, path } };
+}
+
 /** @returns {import('./index.js').Transport} */
 export function httpTransport() {
   const plain = agentOf(http);
   const secure = agentOf(https);
+  /** @type {ReturnType<typeof targetOf> | undefined} A bulk job repeats one URL, so the last one stays parsed. */
+  let target;
   return (url, { method, headers, body, signal }) =>
     new Promise((resolve, reject) => {
       const [protocol, agent] = url.startsWith('https:') ? [https, secure] : [http, plain];
+      if (target?.url !== url) target = targetOf(url);
       // Some firewalls reject a request without User-Agent. This is the one of fetch.
       const all = { 'Accept-Encoding': 'gzip', 'User-Agent': 'node', ...headers };
-      const request = protocol.request(url, { method, headers: all, agent }, (message) => {
+      const request = protocol.request({ ...target.options, method, headers: all, agent }, (message) => {
         /** @type {Buffer[]} */
         const chunks = [];
         message.on('data', (chunk) => chunks.push(chunk));
