@@ -104,21 +104,24 @@ TEST(former_member_cannot_probe_the_metadata)
     fixture_destroy(r);
 }
 
-TEST(former_member_pays_the_same_for_a_right_and_a_wrong_guess)
+/* Returns the work of filtering bob's list, which has only a chat that he has left. */
+static uint64_t work_of_former_member(const char *metadata)
 {
     harness *r = fixture_ready();
-    create(r, "ticket", "{\"pin\":1}");
+    create(r, "ticket", metadata);
     ASSERT_KIND(fixture_edit(r, "ann", "ticket", fixture_id(r), MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
-    const char *guesses[] = { "{\"pin\":1}", "{\"pin\":2}" };
-    uint64_t work[2];
-    for (size_t i = 0; i < 2; i++) {
-        restart(r);
-        const uint64_t before = store_work_total(store_kv_work(r->kv));
-        assert_int_equal(candidates(r, guesses[i], 5)->n_chats, 0);
-        work[i] = store_work_total(store_kv_work(r->kv)) - before;
-    }
-    assert_int_equal(work[0], work[1]);
+    const uint64_t before = store_work_total(store_kv_work(r->kv));
+    assert_int_equal(candidates(r, OPEN, 5)->n_chats, 0);
+    const uint64_t work = store_work_total(store_kv_work(r->kv)) - before;
     fixture_destroy(r);
+    return work;
+}
+
+TEST(cost_for_a_former_member_does_not_depend_on_the_metadata)
+{
+    char long_metadata[500];
+    (void)snprintf(long_metadata, sizeof long_metadata, "{\"open\":true,\"note\":\"%0400d\"}", 0);
+    assert_int_equal(work_of_former_member(long_metadata), work_of_former_member(CLOSED));
 }
 
 TEST(chat_of_another_shard_stays_a_candidate)
