@@ -3,7 +3,7 @@
 #ifndef MESH_VERSION_H
 #define MESH_VERSION_H
 
-#define MESH_VERSION "1.5.0"                   /* this release; informational only */
+#define MESH_VERSION "2.0.0"                   /* this release; informational only */
 #define MESH_PREVIOUS_VERSION "1.5.0"          /* the only other release that a cluster can contain */
 #define MESH_USER_AGENT "parley/" MESH_VERSION /* sent with every outgoing HTTP request */
 

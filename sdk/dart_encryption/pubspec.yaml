@@ -1,6 +1,6 @@
 name: parley_encryption
 description: End-to-end encryption for the parley SDK, through the native library libparley_crypto.
-version: 1.5.0
+version: 2.0.0
 publish_to: none
 environment:
   sdk: ^3.8.0

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>parley</groupId>
   <artifactId>parley</artifactId>
-  <version>1.5.0</version>
+  <version>2.0.0</version>
   <description>The client SDK of the parley chat backend, for Android and the JVM.</description>
   <licenses>
     <license>

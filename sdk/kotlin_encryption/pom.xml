@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>parley</groupId>
   <artifactId>parley-encryption</artifactId>
-  <version>1.5.0</version>
+  <version>2.0.0</version>
   <description>End-to-end encryption for the parley SDK: the binding of the native library.</description>
   <licenses>
     <license>
