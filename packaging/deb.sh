@@ -42,9 +42,10 @@ strip --strip-unneeded "$stage/parley/usr/bin/parley" "$stage/libparley0$libdir"
 strip --strip-debug "$stage/libparley-dev$libdir/libparley.a"
 find "$stage" -path '*/man/man*/*.[13]' -exec gzip -9n {} +
 
+# Debian's libraries come first, because a separately installed compiler may have registered its own libstdc++.
 depends() { # FILE: prints the packages that provide its shared libraries
     printf 'Source: parley\n\nPackage: parley\nArchitecture: any\n' >"$stage/debian/control"
-    (cd "$stage" && dpkg-shlibdeps -O "$1" 2>/dev/null) | sed 's/^shlibs:Depends=//'
+    (cd "$stage" && dpkg-shlibdeps -l"$libdir" --warnings=1 -O "$1") | sed 's/^shlibs:Depends=//'
 }
 
 changelog() { # prints a changelog in Debian's format, whose only entry is this build
@@ -91,12 +92,14 @@ EOT
 # Dependencies that dpkg-shlibdeps cannot detect: a plugin that libwebsockets loads at run time, and the CA
 # certificates.
 unseen='libwebsockets-evlib-uv, ca-certificates'
-package parley net "$(depends parley/usr/bin/parley), $unseen, procps, tzdata, systemd | systemd-standalone-sysusers" \
+mkdir "$stage"/{parley,libparley0}/DEBIAN # dpkg-shlibdeps finds the root of a package by it
+command_needs=$(depends parley/usr/bin/parley)
+library_needs=$(depends libparley0"$libdir"/libparley.so.0)
+package parley net "$command_needs, $unseen, procps, tzdata, systemd | systemd-standalone-sysusers" \
     'self-hosted chat backend' 'Chat server that runs as one process or as a cluster. Includes systemd units.'
 # With shlibs, a package that links libparley gets its dependency from dpkg-shlibdeps.
-mkdir -p "$stage/libparley0/DEBIAN"
 echo "libparley 0 libparley0 (>= $epoch:$version)" >"$stage/libparley0/DEBIAN/shlibs"
-package libparley0 libs "$(depends libparley0"$libdir"/libparley.so.0), $unseen" \
+package libparley0 libs "$library_needs, $unseen" \
     'C client library for the parley chat server' 'This package contains the shared library.'
 package libparley-dev libdevel "libparley0 (= $epoch:$version)" \
     'C client library for the parley chat server (development files)' \

@@ -21,26 +21,35 @@ install -s "$1/archive/launcher" "$top/bin/parley"
 install -s -m 0644 "$1/archive/overrides.so" "$top/lib/"
 install packaging/archive/install.sh "$top/share/parley/"
 
+package_of() { # FILE: dpkg knows it either with or without /usr
+    { dpkg-query -S "$1" 2>/dev/null || dpkg-query -S "${1#/usr}"; } | sed -n '$s/: .*//p'
+}
+
+# A separately installed compiler may have registered its own libstdc++, or redirected Debian's link to it. The tarball
+# gets Debian's files, because NOTICE names their sources.
+debian_file() { # LIBRARY
+    local file
+    file=$(readlink -f "$1")
+    package_of "$file" &>/dev/null || file=$(dpkg-query -L "$(package_of "$1")" | grep -x "$1\.[0-9.]*") || return
+    echo "$file"
+}
+
 plugin=$libdir/libwebsockets-evlib_uv.so
-needed=$(ldd "$1/parley" "$plugin")
+needed=$(LD_LIBRARY_PATH=$libdir ldd "$1/parley" "$plugin")
 mapfile -t libraries < <(awk '$2 == "=>" { print $3 }' <<<"$needed" | sort -u)
-install -m 0644 "$plugin" "${libraries[@]}" "$top/lib/"
+packages=(ca-certificates tzdata libc-bin libleveldb-dev)
+for library in "$plugin" "${libraries[@]}"; do
+    file=$(debian_file "$library")
+    install -m 0644 "$file" "$top/lib/${library##*/}"
+    packages+=("$(package_of "$file")")
+done
 install "$(awk '$1 ~ /\/ld-linux/ { print $1; exit }' <<<"$needed")" "$top/lib/parley"
 install -D -m 0644 {/usr,"$top"}/lib/locale/C.utf8/LC_CTYPE
 tar -C /usr/share -c --exclude={right,posix,localtime} zoneinfo | tar -C "$top/share/parley" -x
 # The bundle in /etc/ssl would also contain the private authorities of this host.
 dpkg-query -L ca-certificates | grep '/mozilla/.*\.crt$' | xargs -d '\n' awk 1 >"$top/share/parley/ca-certificates.crt"
 
-package_of() { # FILE: dpkg knows it either with or without /usr
-    local file
-    file=$(readlink -f "$1")
-    { dpkg-query -S "$file" 2>/dev/null || dpkg-query -S "${file#/usr}"; } | sed -n '$s/: .*//p'
-}
-packages=(ca-certificates tzdata libc-bin libleveldb-dev)
 [ ! -e /usr/share/llhttp/llhttp.c ] || packages+=(node-llhttp) # compiled in, as LevelDB is
-for file in "$plugin" "${libraries[@]}"; do
-    packages+=("$(package_of "$file")")
-done
 mkdir -p "$doc/licenses"
 dpkg-query -W -f '${Package} ${source:Package}=${source:Version}\n' "${packages[@]}" | sort -u >"$doc/packages.txt"
 while read -r package _; do

@@ -173,6 +173,8 @@ test('the archive has the notices of its libraries, and no link to the build hos
   const top = unpack(tempDir('notices'));
   for (const name of ['libc6', 'libzmq5', 'libleveldb-dev', 'ca-certificates'])
     assert.match(fs.readFileSync(join(top, `share/doc/parley/licenses/${name}.txt`), 'utf8'), /copyright/i);
+  const [sum] = output('md5sum', join(top, 'lib/libstdc++.so.6')).split(' ');
+  assert.ok(output('dpkg-query', '--control-show', 'libstdc++6', 'md5sums').includes(sum), "it is not Debian's file");
   assert.equal(output('find', top, '-lname', '/*', '-o', '-xtype', 'l'), '');
 });
 
