@@ -24,5 +24,5 @@ export function runPostinst(data, { from = '1.5.0', isActive = true, pid = 0 } =
     env: { ...process.env, PATH: `${bin}:${process.env.PATH}` },
   });
   assert.equal(status, 0, stderr);
-  return { restarted: stdout.includes('restart parley.service'), stderr };
+  return { restarted: stdout.includes('restart parley.service'), notes: stdout.match(/^note: .*/gm) ?? [], stderr };
 }

@@ -10,7 +10,9 @@ test('an upgrade restarts a server whose level allows it, and no other', async (
   const data = tempDir('serve');
   const server = await startServer({ data });
   try {
-    assert.deepEqual(runPostinst(data), { restarted: true, stderr: '' });
+    const { notes, ...upgrade } = runPostinst(data);
+    assert.deepEqual(upgrade, { restarted: true, stderr: '' });
+    assert.match(notes.join('\n'), /edge.reactions: now emoji/); // from changed_defaults.c
     assert.equal(runPostinst(data, { from: '' }).restarted, false);
   } finally {
     await server.stop();
@@ -18,7 +20,7 @@ test('an upgrade restarts a server whose level allows it, and no other', async (
   const { restarted, stderr } = runPostinst(data);
   assert.equal(restarted, false);
   assert.match(stderr, /no store reports the cluster's level.*was not restarted.*Back up first/s);
-  assert.deepEqual(runPostinst(data, { isActive: false }), { restarted: false, stderr: '' });
+  assert.deepEqual(runPostinst(data, { isActive: false }), { restarted: false, notes: [], stderr: '' });
 });
 
 test('an upgrade does not restart a server whose config or variables fail the check', async (t) => {
@@ -32,7 +34,8 @@ test('an upgrade does not restart a server whose config or variables fail the ch
   }
   assertRefused(/PARLEY_EDGE_TOKEN_REQUIRE_APP_CLAIM: .*retired/);
   await server.restart({ EDGE_TOKEN_REQUIRE_APP_CLAIM: 'on' });
-  assert.deepEqual(runPostinst(server.data, { pid: server.child.pid }), { restarted: true, stderr: '' });
+  const { restarted, stderr } = runPostinst(server.data, { pid: server.child.pid });
+  assert.deepEqual([restarted, stderr], [true, '']);
   appendFileSync(`${server.data}/cluster.conf`, 'store\n    blocks_everywhere = off\n');
   assertRefused(/store.blocks_everywhere: .*retired/);
 });
