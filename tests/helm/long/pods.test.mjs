@@ -314,8 +314,11 @@ for (const mode of ['single', 'cluster']) {
   test(`the upgrade check passes the previous release in the mode ${mode}`, async (t) => {
     const release = await installAt(t, 'previous', previousCommit());
     const { chat } = await request(release, 'send', { to: 'bob', body: 'kept', client_msg_id: 'first' });
+    // The previous chart lacks this line, for which changed_defaults.c has a note.
+    const running = release.find('ConfigMap', release.name).data;
+    running['cluster.conf'] = running['cluster.conf'].replace(/^ +reactions = .*\n/m, '');
     await release.apply(values);
-    assert.match(release.checkLog, /passed: (all nodes are up|the data has level)/);
+    assert.match(release.checkLog, /edge.reactions: now emoji.*passed: (all nodes are up|the data has level)/s);
     assert.equal((await request(release, 'history', { chat })).messages.at(-1).body, 'kept');
     assert.match(await eventually(release, 'cluster finalize'), new RegExp(`at level ${numbers().level}`));
   });
