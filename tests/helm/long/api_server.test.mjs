@@ -1,10 +1,11 @@
 // Submits the chart to a real Kubernetes API server. There is no controller and no kubelet, so no pod runs.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { run, sleep, until } from '../../lib/cluster.mjs';
+import { commandsOf } from '../../lib/drill.mjs';
 import { isolate } from '../../lib/isolate.mjs';
 import { previousCommit } from '../../lib/versions.mjs';
 import { chart, env, render, template, tool } from '../chart.mjs';
@@ -338,8 +339,9 @@ const autoscale = (release, replicas) =>
   kubectl(
     `patch statefulset ${release}-parley-edge --subresource scale --field-manager kube-controller-manager --type merge -p {"spec":{"replicas":${replicas}}}`,
   );
+const prefixOf = (release) => (release === 'parley' ? release : `${release}-parley`);
 async function edgesOf(release) {
-  const { spec } = JSON.parse(await kubectl(`get statefulset ${release}-parley-edge -o json`));
+  const { spec } = JSON.parse(await kubectl(`get statefulset ${prefixOf(release)}-edge -o json`));
   return `${spec.replicas} ${spec.template.spec.containers[0].image.split(':')[1]}`;
 }
 
@@ -351,7 +353,7 @@ function installPrevious(release, values) {
 
 /** Does the job controller's part, once the upgrade check of a release exists. */
 async function endCheck(release, passes) {
-  const name = `${release}-parley-upgrade-check`;
+  const name = `${prefixOf(release)}-upgrade-check`;
   const isWaiting = async () => (await kubectl(`get job ${name} -o jsonpath={.status}`).catch(() => '')) === '{}';
   await until('the check exists', isWaiting);
   const now = new Date().toISOString();
@@ -384,6 +386,39 @@ test('a release that has had a fixed number of edges never falls to one, and kee
   assert.equal(await edgesOf('late'), '9 v2');
   await rollback('late', '--force-conflicts');
   assert.equal(await edgesOf('late'), '3 v3');
+});
+
+/** Runs the command of a section of the manual that contains `text`. */
+function runDocumented(heading, text) {
+  const lines = commandsOf(heading, 'kubernetes').join('\n').replaceAll('|\n', '| ').split('\n');
+  const command = lines.find((line) => line.includes(text));
+  assert.ok(command, `"${heading}" has no command with ${text}`);
+  return tool(['bash', '-o', 'pipefail', '-c', command]);
+}
+
+test("the manual's commands update the files, read the token key, and run the check before an upgrade", async () => {
+  mkdirSync(join(env.HOME, 'files'));
+  for (const text of ['first', 'second']) {
+    writeFileSync(join(env.HOME, 'files/api.keys'), text);
+    await runDocumented('Keys', 'generic parley-files');
+    assert.equal(atob(await kubectl('get secret parley-files -o jsonpath={.data.api\\.keys}')), text);
+  }
+
+  const values = { ...cluster, upgradeCheck, backup: options.backup };
+  await installPrevious('parley', values);
+  await runDocumented('Keys', 'get secret parley-keys');
+  assert.match(readFileSync(join(env.HOME, 'token.key'), 'utf8'), /^[0-9a-f]{64}$/);
+
+  symlinkSync(dirname(chart), join(env.HOME, 'packaging'));
+  writeFileSync(join(env.HOME, 'values.yaml'), JSON.stringify(withTag('v2', values)));
+  await runDocumented('Upgrading', 'create job');
+  for (const passes of [false, true]) {
+    await runDocumented('Upgrading', 'helm template');
+    await endCheck('parley', passes);
+  }
+  assert.equal(await edgesOf('parley'), '2 latest');
+  await Promise.all([helm('upgrade', 'parley', withTag('v2', values)), endCheck('parley', true)]);
+  assert.equal(await edgesOf('parley'), '2 v2');
 });
 
 for (const [release, edges] of Object.entries({
