@@ -2,7 +2,7 @@
 // tests/helm/long/defaults.test.mjs covers the chart, and long/upgrade_config.test.mjs a rollback.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { parley, signToken, tempDir } from '../lib/cluster.mjs';
@@ -42,6 +42,15 @@ test('the package and the image run the same commands, and change no security se
   const texts = ['Containerfile', 'compose.yaml'].map((name) => readFileSync(`packaging/${name}`, 'utf8'));
   const variables = [units, ...texts].join('\n').match(/PARLEY_(CLUSTER|EDGE|STORE|MEDIA)_\w+/g);
   assert.deepEqual(variables, ['PARLEY_EDGE_HOST', 'PARLEY_EDGE_PUBLIC_URL']);
+});
+
+test('every unit sends its log to the journal', () => {
+  for (const name of readdirSync('scripts/systemd').filter((file) => file.endsWith('.service'))) {
+    const unit = readFileSync(`scripts/systemd/${name}`, 'utf8');
+    const target = (stream) => new RegExp(`^Standard${stream}=(.*)`, 'm').exec(unit)?.[1];
+    // The log goes to stderr, which follows stdout unless it is set.
+    assert.equal(target('Error') ?? target('Output') ?? 'journal', 'journal', name);
+  }
 });
 
 test('an unsafe value of a retired setting is logged and fails the check, but stops no start or restore', async (t) => {
