@@ -9,6 +9,7 @@
 #include "edge/core/response.h"
 #include "edge/handler/moderation.h"
 #include "edge/media/media.h"
+#include "mesh/base/alloc.h"
 #include "mesh/http/webhook_json.h"
 #include "mesh/version.h"
 #include "router/core/core.h"
@@ -18,17 +19,21 @@
 #include "tests/simulator/kv_mem.h"
 
 #define TOKEN_KEY "0123456789abcdef0123456789abcdef"
+#define TOKEN_TTL_S INT64_C(3600)
 #define BOOT 7
 #define STEP_MS 20
 #define ROUNDS_MAX 200 /* per run; what is left waits for the next one */
 
 enum { EDGE, ROUTER, STORE, NODES };
 
+enum { TOKEN, GUEST, READER, AGENT, LIMITED, KEY, FAMILY, CREDENTIALS };
+
 static fuzz_cluster cluster;
 static struct {
     mesh_conf *conf;
     edge_media *media;
     edge_api_keys api_keys;
+    char *credentials[CREDENTIALS];
     mesh_arena *arena;
     mesh_out *out[NODES];
     router_core *router;
@@ -61,6 +66,7 @@ static void deliver_to_edge(Mesh__Msg *msg, mesh_slice packed)
         err = mesh_wire_unpack(&mesh__msg__descriptor, packed, state.arena, &decoded);
     }
     if (err == MESH_OK) {
+        edge_core_prefetch(cluster.edge, &(const Mesh__Msg *){ (Mesh__Msg *)decoded }, 1);
         edge_core_message(cluster.edge, ROUTER, (Mesh__Msg *)decoded, packed, cluster.now, cluster.out);
     }
     mesh_buf_fini(&changed);
@@ -72,8 +78,10 @@ static void deliver(void *arg, mesh_peer to, Mesh__Msg *msg, mesh_slice packed)
     if (to == EDGE) {
         deliver_to_edge(msg, packed);
     } else if (to == ROUTER) {
+        router_core_prefetch(state.router, &(const Mesh__Msg *){ msg }, 1);
         router_core_message(state.router, from, msg, packed, cluster.now, state.out[ROUTER]);
     } else {
+        store_core_prefetch(state.store, &(const Mesh__Msg *){ msg }, 1);
         store_core_message(state.store, from, msg, packed, cluster.now, state.out[STORE]);
     }
 }
@@ -146,9 +154,49 @@ unsigned fuzz_cluster_call(edge_api_request call)
 
 unsigned fuzz_cluster_post(mesh_slice line)
 {
-    mesh_slice name = fuzz_split(&line, ' ');
-    return fuzz_cluster_call(
-        (edge_api_request){ .name = name, .token = fuzz_slice(cluster.api_key), .codec = EDGE_JSON, .body = line });
+    const mesh_slice name = fuzz_split(&line, ' '), key = fuzz_slice(state.credentials[KEY]);
+    return fuzz_cluster_call((edge_api_request){ .name = name, .token = key, .codec = EDGE_JSON, .body = line });
+}
+
+char *fuzz_cluster_credential(mesh_slice name)
+{
+    static const char *const names[CREDENTIALS] = { "", "guest", "reader", "agent", "limited", "key", "family" };
+    for (size_t i = 0; i < CREDENTIALS; i++) {
+        if (name.size == strlen(names[i]) && (name.size == 0 || memcmp(name.data, names[i], name.size) == 0)) {
+            return state.credentials[i];
+        }
+    }
+    return NULL;
+}
+
+static char *add_api_key(edge_api_key settings)
+{
+    char secret[EDGE_API_KEY_MAX + 1];
+    edge_api_key *key = &state.api_keys.all[state.api_keys.n++];
+    *key = settings;
+    (void)edge_permissions_parse(EDGE_PERMISSIONS_ALL, &key->rights);
+    edge_api_key_generate(key, secret);
+    return mesh_strdup(secret);
+}
+
+static void create_credentials(void)
+{
+    const mesh_slice key = fuzz_slice(TOKEN_KEY);
+    const mesh_ms now = cluster.now.wall;
+    const edge_jwt_claims reader = { .user = "ann",
+                                     .tenant = "default",
+                                     .jti = "reader",
+                                     .issued_ms = now,
+                                     .exp_ms = now + TOKEN_TTL_S * 1000,
+                                     .rights = EDGE_RIGHTS_READ_ONLY };
+    const edge_jwt_agent agent = { .name = "helper" }, limited = { .name = "helper", .n_chats = 1, .chats = { "g" } };
+    state.credentials[TOKEN] = edge_jwt_create(key, "ann", NULL, "Ann", now / 1000, TOKEN_TTL_S);
+    state.credentials[GUEST] = edge_jwt_issue(key, "ann", NULL, "Ann", now, TOKEN_TTL_S, EDGE_JWT_AS_GUEST);
+    state.credentials[READER] = edge_jwt_sign(key, &reader);
+    state.credentials[AGENT] = edge_jwt_delegate(key, "ann", NULL, &agent, now, TOKEN_TTL_S, 0);
+    state.credentials[LIMITED] = edge_jwt_delegate(key, "ann", NULL, &limited, now, TOKEN_TTL_S, 0);
+    state.credentials[KEY] = add_api_key((edge_api_key){ .name = "backend", .tenant = "default", .user = "app" });
+    state.credentials[FAMILY] = add_api_key((edge_api_key){ .name = "family", .tenant = "org-*", .user = "app" });
 }
 
 static void configure(void)
@@ -184,14 +232,9 @@ static void configure(void)
     fuzz_must(mesh_conf_set_plan(state.conf, "pro", "follow_addressees", "off"));
     fuzz_must(mesh_conf_add_hook(state.conf, &hook));
     fuzz_must(edge_media_new(state.conf, &state.media));
-    edge_api_key *key = &state.api_keys.all[state.api_keys.n++];
-    *key = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app" };
-    (void)edge_permissions_parse(EDGE_PERMISSIONS_ALL, &key->rights);
-    edge_api_key_generate(key, cluster.api_key);
-    edge_api_key *family = &state.api_keys.all[state.api_keys.n++];
-    *family = (edge_api_key){ .name = "family", .tenant = "org-*", .user = "app", .rights = key->rights };
-    edge_api_key_generate(family, cluster.family_key);
-    cluster.token = edge_jwt_create(fuzz_slice(TOKEN_KEY), "ann", NULL, "Ann", cluster.now.wall / 1000, 3600);
+    create_credentials();
+    store_fsm_totals_limits.min_chats = 4;
+    store_fsm_totals_limits.open_chats = 2;
     cluster.router = ROUTER;
 }
 

@@ -9,7 +9,7 @@ enum {
     ROUTER,   /* the data is a message from the router */
     JSON,     /* frames from the JSON client */
     PROTOBUF, /* frames from the protobuf client */
-    OPEN,     /* opens new sessions for both clients */
+    OPEN,     /* opens new sessions for both clients; the data is a name for fuzz_cluster_credential */
     BACKEND,  /* a request for fuzz_cluster_post */
     ALTER,    /* after N more responses, changes the next one with fuzz_alter */
     REPLACE,  /* the same, but the data is a message that takes the place of the response */
@@ -79,8 +79,9 @@ static void step(fuzz_cluster *c, unsigned kind, unsigned n, mesh_slice bytes, m
     } else if ((kind == JSON || kind == PROTOBUF) && edge.clients[kind - JSON] != 0) {
         edge_core_input(c->edge, edge.clients[kind - JSON], bytes, c->now, c->out);
     } else if (kind == OPEN) {
-        (void)!edge_core_open(c->edge, EDGE_JSON, c->token, c->now, &edge.clients[0]);
-        (void)!edge_core_open(c->edge, EDGE_PROTOBUF, c->token, c->now, &edge.clients[1]);
+        const char *token = fuzz_cluster_credential(bytes);
+        (void)!edge_core_open(c->edge, EDGE_JSON, token, c->now, &edge.clients[0]);
+        (void)!edge_core_open(c->edge, EDGE_PROTOBUF, token, c->now, &edge.clients[1]);
     } else if (kind == BACKEND) {
         (void)fuzz_cluster_post(bytes);
     } else if (kind == ALTER || kind == REPLACE) {

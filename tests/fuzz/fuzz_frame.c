@@ -1,4 +1,6 @@
 /* Fuzzes the decoder of frames and messages between nodes. */
+#include "mesh/msg/level.h"
+#include "mesh/version.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -16,6 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         err = mesh_frame_next(&reader, arena, &msg, &packed);
         if (err == MESH_OK) {
             (void)mesh_msg_kind_name(msg);
+            (void)mesh_level_unmet(msg, STORE_GROUP_LEVEL - 1);
             fuzz_round_trip(&msg->base, arena);
         }
     }

@@ -1,6 +1,6 @@
 /* Fuzzes the HTTP API: parses a request head, reads the body in two pieces and runs the request on a cluster. A request
- * without a token gets a user's valid one, and the tokens "key" and "family" become API keys. fuzz_token.c covers
- * tokens. */
+ * without a token gets a user's valid one, and a name of fuzz_cluster_credential becomes that credential. fuzz_token.c
+ * covers tokens. */
 #include <assert.h>
 
 #include "edge/http/http_body.h"
@@ -8,16 +8,13 @@
 #include "tests/fuzz/cluster.h"
 #include "tests/fuzz/fuzz.h"
 
-static void ask(const fuzz_cluster *c, const edge_http_head *head, mesh_slice body)
+static void ask(const edge_http_head *head, mesh_slice body)
 {
-    mesh_slice token = edge_http_head_is(head->token, "key") ? fuzz_slice(c->api_key) : head->token;
-    if (edge_http_head_is(head->token, "family")) {
-        token = fuzz_slice(c->family_key);
-    }
+    const char *credential = fuzz_cluster_credential(head->token);
     (void)fuzz_cluster_call((edge_api_request){ .get = head->method == EDGE_GET,
                                                 .name = edge_http_head_api_path(head),
                                                 .query = head->query,
-                                                .token = token.size > 0 ? token : fuzz_slice(c->token),
+                                                .token = credential != NULL ? fuzz_slice(credential) : head->token,
                                                 .last_event = head->last_event,
                                                 .gzip = edge_http_head_accepts_gzip(head),
                                                 .codec = head->content_type.size % 2 == 0 ? EDGE_JSON : EDGE_PROTOBUF,
@@ -25,7 +22,7 @@ static void ask(const fuzz_cluster *c, const edge_http_head *head, mesh_slice bo
 }
 
 /* Handles one request. Returns its size in bytes, or 0 if no further request can follow. */
-static size_t take_request(const fuzz_cluster *c, mesh_slice bytes)
+static size_t take_request(mesh_slice bytes)
 {
     edge_http_head head;
     size_t size;
@@ -34,7 +31,7 @@ static size_t take_request(const fuzz_cluster *c, mesh_slice bytes)
     }
     mesh_slice rest = { bytes.data + size, bytes.size - size };
     if (!head.body) {
-        ask(c, &head, (mesh_slice){ 0 });
+        ask(&head, (mesh_slice){ 0 });
         return size;
     }
     edge_http_body body;
@@ -48,7 +45,7 @@ static size_t take_request(const fuzz_cluster *c, mesh_slice bytes)
     }
     if (err == MESH_OK) {
         assert(used <= rest.size && body.bytes.size <= used);
-        ask(c, &head, mesh_buf_slice(&body.bytes));
+        ask(&head, mesh_buf_slice(&body.bytes));
     }
     edge_http_body_close(&body);
     return err == MESH_OK ? size + used : 0;
@@ -56,10 +53,10 @@ static size_t take_request(const fuzz_cluster *c, mesh_slice bytes)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const fuzz_cluster *c = fuzz_cluster_start();
+    (void)fuzz_cluster_start();
     mesh_slice rest = { data, size };
     for (size_t n = 1; n > 0 && rest.size > 0; rest = (mesh_slice){ rest.data + n, rest.size - n }) {
-        n = take_request(c, rest);
+        n = take_request(rest);
     }
     fuzz_cluster_stop();
     return 0;

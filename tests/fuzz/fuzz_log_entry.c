@@ -1,13 +1,17 @@
 /* Fuzzes the store's state machine on an in-memory database. Each input chunk is a log entry: a timestamp and a frame.
  * Entries may contain anything, because a faulty leader may have written them. */
+#include <assert.h>
 #include <stdlib.h>
 
+#include "mesh/http/webhook_json.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
+#include "store/apply/common/webhook_queue.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
+#include "store/apply/read/read_webhook_job.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/simulator/kv_mem.h"
 
@@ -42,6 +46,23 @@ static void grown(mesh_slice entry, mesh_buf *out)
     mesh_buf_fini(&frame);
 }
 
+/* Builds each webhook's next job for the chat, and the request that a push node would send for it. */
+static void read_jobs(store_fsm *fsm, const char *chat, mesh_arena *arena)
+{
+    for (size_t i = 0; i < fsm->n_hooks; i++) {
+        Mesh__HookJob *job;
+        Mesh__HookDone *done;
+        fuzz_must(store_read_webhook_job(fsm, arena, fsm->hooks[i].name, chat, STORE_WEBHOOK_QUEUE_EVENTS, fsm->stamp,
+                                         &job, &done));
+        if (job != NULL) {
+            mesh_buf body = { 0 };
+            mesh_webhook_json(job, &body);
+            assert(mesh_wire_size(job) <= MESH_MSG_MAX && mesh_content_text(mesh_buf_slice(&body)) == MESH_TEXT_VALID);
+            mesh_buf_fini(&body);
+        }
+    }
+}
+
 /* Checks that the outbox items and history responses built from the rows are small enough to send. */
 static void read_all(store_fsm *fsm, mesh_arena *arena)
 {
@@ -61,6 +82,9 @@ static void read_all(store_fsm *fsm, mesh_arena *arena)
         store_fsm_read(fsm, arena, &msg, 1, &answer);
         if (mesh_wire_size(&answer) > MESH_MSG_MAX) {
             abort();
+        }
+        if (entry->chat[0] != '\0') {
+            read_jobs(fsm, entry->chat, arena);
         }
     }
 }

@@ -116,13 +116,34 @@ static void print_tenant(cmd_user *u)
     stderr = errors;
 }
 
-static void diagnose(const char *const texts[FUZZ_NODES])
+/* Like fuzz_conf_nodes, but both stores are replicas of one shard. */
+static const mesh_conf *replicated_conf(void)
+{
+    static mesh_conf *conf;
+    if (conf == NULL) {
+        conf = mesh_conf_new();
+        for (mesh_peer i = 0; i < FUZZ_NODES; i++) {
+            mesh_node_conf node = *mesh_conf_node(fuzz_conf_nodes(), i);
+            node.shard = 0;
+            fuzz_must(mesh_conf_add_node(conf, &node));
+        }
+    }
+    return conf;
+}
+
+/* If the input has another chunk, that is the facts of a second replica. */
+static void diagnose(const char *const texts[FUZZ_NODES], mesh_arena *arena)
 {
     cmd_operator_facts facts[FUZZ_NODES] = { 0 };
     for (size_t i = 0; i < FUZZ_NODES; i++) {
         facts[i].text = (char *)(uintptr_t)texts[i];
     }
-    const cmd_diagnosis_input in = { .conf = fuzz_conf_nodes(), .metrics = texts, .facts = facts, .own_facts = "" };
+    cmd_diagnosis_input in = { .conf = fuzz_conf_nodes(), .metrics = texts, .facts = facts, .own_facts = "" };
+    mesh_slice replica;
+    if (fuzz_chunk(&responses, &replica)) {
+        in.conf = replicated_conf();
+        facts[FUZZ_STORE_2].text = fuzz_string(replica, arena);
+    }
     mesh_buf text = { 0 };
     (void)cmd_diagnosis_run(&in, false, &text);
     mesh_buf_fini(&text);
@@ -157,11 +178,14 @@ static void run_command(cmd_user *u, mesh_slice line, const char *const texts[FU
     case 'l':
         (void)cmd_directory_list(u, args[0], MESH__SCAN_TARGET__SCAN_CHATS, args[1], page);
         break;
+    case 'b':
+        (void)cmd_moderation_list_bans(u, args[0], args[1], page);
+        break;
     case 'u':
         print_tenant(u);
         break;
     case 'd':
-        diagnose(texts);
+        diagnose(texts, arena);
         break;
     case 'm':
         moderate(u, args);

@@ -1,8 +1,9 @@
 /* Fuzzes the push node's parsers of time zones and response bodies. The first byte selects the input type: a time zone
- * file (z), a time zone rule (r), or a push service response (1 to 3, by platform). */
+ * file (z), a time zone rule (r), a device's address (a), or a push service response (1 to 3, by platform). */
 #include <assert.h>
 #include <string.h>
 
+#include "mesh/msg/push_address.h"
 #include "push/response.h"
 #include "push/zone.h"
 #include "push/zone_rule.h"
@@ -34,6 +35,20 @@ static void read_rule(mesh_slice line)
     }
 }
 
+/* An address becomes part of a request's head. */
+static void check_address(mesh_slice input)
+{
+    mesh_arena *arena = mesh_arena_new();
+    const char *address = fuzz_string(input, arena);
+    const bool is_endpoint = mesh_push_address_check_endpoint(address) == NULL;
+    if (is_endpoint || mesh_push_address_check_apns(address) == NULL) {
+        assert(strpbrk(address, " \r\n") == NULL);
+    }
+    assert(!is_endpoint || mesh_push_address_origin_size(address) <= strlen(address));
+    (void)mesh_push_address_check_fcm(address);
+    mesh_arena_destroy(&arena);
+}
+
 static void read_answer(Mesh__PushPlatform platform, mesh_slice body)
 {
     static const int statuses[] = { 200, 301, 400, 401, 403, 404, 410, 429, 500, 503 };
@@ -62,6 +77,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         read_zone(rest);
     } else if (data[0] == 'r') {
         read_rule(rest);
+    } else if (data[0] == 'a') {
+        check_address(rest);
     } else {
         read_answer((Mesh__PushPlatform)(1 + (uint8_t)(data[0] - '1') % 3), rest);
     }

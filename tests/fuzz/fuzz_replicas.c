@@ -235,13 +235,16 @@ static void step_store(replica *r, fuzz_replicas_step step, mesh_slice data)
     }
 }
 
-static void run_step(fuzz_replicas_step step, unsigned stores, mesh_slice data)
+static void run_step(fuzz_replicas_step step, unsigned bitmap, mesh_slice data)
 {
-    stores = stores != 0 ? stores : leader();
+    const unsigned stores = bitmap % (1u << STORES) != 0 ? bitmap : leader();
     for (unsigned i = 0; i < STORES; i++) {
         if ((stores >> i & 1) != 0) {
             step_store(&shard.stores[i], step, data);
         }
+    }
+    if ((bitmap & FUZZ_REPLICAS_HOLD) != 0) {
+        return;
     }
     run(step == FUZZ_REPLICAS_WAIT ? mesh_min(data.size, WAIT_MAX_S) * 1000 / TURN_MS : 1);
     if (step > FUZZ_REPLICAS_WAIT) {
@@ -276,8 +279,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     elect();
     assert(leader() != 0);
     for (mesh_slice rest = { data, size }, chunk; fuzz_chunk(&rest, &chunk) && chunk.size >= 2;) {
-        run_step(chunk.data[0] % FUZZ_REPLICAS_STEPS, chunk.data[1] % (1u << STORES),
-                 (mesh_slice){ chunk.data + 2, chunk.size - 2 });
+        run_step(chunk.data[0] % FUZZ_REPLICAS_STEPS, chunk.data[1], (mesh_slice){ chunk.data + 2, chunk.size - 2 });
     }
     for (replica *r = shard.stores; r < shard.stores + STORES; r++) {
         if (r->core != NULL) {

@@ -30,13 +30,27 @@ typedef struct shard {
     bool has_foreign_rows;
 } shard;
 
+/* Does a router's part in the shard's reconciliation with itself, because the fuzzer cannot guess the responses. */
+static void relay(void *arg, mesh_peer to, Mesh__Msg *msg, mesh_slice packed)
+{
+    const shard *s = arg;
+    const uint32_t own = s->core->fsm->shard;
+    const bool is_status =
+        msg->body_case == MESH__MSG__BODY_RECOVERY_STATUS || msg->body_case == MESH__MSG__BODY_RECOVERY_REPORT;
+    const bool is_step =
+        msg->body_case == MESH__MSG__BODY_RECONCILE_QUERY || msg->body_case == MESH__MSG__BODY_RECONCILE_STEP;
+    if ((is_status && msg->recovery_status->to == own) || (is_step && msg->reconcile_step->shard == own)) {
+        store_core_message(s->core, to, msg, packed, s->now, s->out);
+    }
+}
+
 static void run(shard *s, unsigned turns, mesh_ms turn_ms)
 {
     for (unsigned i = 0; i < turns; i++) {
         s->now.mono += turn_ms;
         s->now.wall += turn_ms;
         (void)store_core_turn(s->core, s->now, s->out);
-        fuzz_drain(s->out, s->arena);
+        (void)fuzz_drain_to(s->out, s->arena, relay, s);
         sim_disk_flush(s->disk);
         for (int64_t at = s->now.mono * 1000; at != INT64_MAX;) {
             at = sim_disk_run_threads(s->disk, at);
@@ -67,6 +81,9 @@ static bool start(shard *s)
 
 static void stop(shard *s)
 {
+    if (s->core != NULL) {
+        (void)store_core_stats(s->core);
+    }
     store_core_destroy(&s->core);
     sim_disk_flush_all(s->disk);
     store_kv_close(&s->kv);
@@ -94,6 +111,15 @@ static store_key key_of(fuzz_shard_step step, const char *chat)
         break;
     case FUZZ_SHARD_SEARCH_JOURNAL:
         store_key_search_journal(&key, 1);
+        break;
+    case FUZZ_SHARD_GENERATION:
+        store_key_generation(&key);
+        break;
+    case FUZZ_SHARD_RECONCILIATION:
+        store_key_reconciliation(&key, 0);
+        break;
+    case FUZZ_SHARD_RETENTION:
+        store_key_retention_period(&key, MESH__RETENTION_KIND__RETENTION_MESSAGES);
         break;
     case FUZZ_SHARD_INDEX_KEY:
         store_key_tenant_index(&key, chat, STORE_TENANT_INDEX_USERS, slot);

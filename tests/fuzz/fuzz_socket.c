@@ -19,11 +19,12 @@ static const mesh_allow NO_PROXIES = { .n = 0 };
 enum {
     UPGRADE = 1,  /* send a valid upgrade first, unless one was already sent */
     PROTOBUF = 2, /* with UPGRADE: use protobuf; without UPGRADE: repeat the data to form an oversized message */
-    HELLO = 4,    /* send a valid hello first */
+    HELLO = 4,    /* send a valid hello first; without other flags, see reconnect */
     FRAME = 8,    /* wrap the data in a frame; bits 4 to 6 are the opcode, and bit 7 is FIN */
     REPEAT = PROTOBUF
 };
 
+#define SOCKETS_MAX 100
 #define LONG 10000u
 #define LONG_AFTER_HELLO 600000u
 #define LATER_MS 100000 /* later than every socket timeout */
@@ -87,7 +88,7 @@ static edge_under_test *start(void)
         return &e;
     }
     (void)uv_loop_init(&e.uv);
-    e.addresses = edge_conn_limit_new(100, &NO_PROXIES);
+    e.addresses = edge_conn_limit_new(SOCKETS_MAX, &NO_PROXIES);
     if (edge_ws_new(&ws, &e.ws) != MESH_OK || edge_http_static_new("web/console", &e.http) != MESH_OK) {
         abort();
     }
@@ -168,12 +169,12 @@ static void put_upgrade(edge_under_test *e, int fd, bool protobuf)
     e->protobuf = protobuf;
 }
 
-static void put_hello(edge_under_test *e, int fd)
+static void put_hello(edge_under_test *e, int fd, char *token)
 {
     char *features[] = { "state",    "requests", "channels", "events", "streams",
                          "previews", "backlog",  "deflate",  "threads" };
     Client__Hello hello = CLIENT__HELLO__INIT;
-    hello.token = e->cluster->token;
+    hello.token = token;
     hello.device = "phone";
     hello.features = features;
     hello.n_features = sizeof features / sizeof *features;
@@ -194,7 +195,7 @@ static void step(edge_under_test *e, int fd, uint8_t how, mesh_slice bytes)
         put_upgrade(e, fd, (how & PROTOBUF) != 0);
     }
     if ((how & HELLO) != 0) {
-        put_hello(e, fd);
+        put_hello(e, fd, fuzz_cluster_credential(fuzz_slice("")));
     }
     size_t size = bytes.size;
     if ((how & (UPGRADE | REPEAT)) == REPEAT && bytes.size > 0) {
@@ -212,13 +213,29 @@ static void step(edge_under_test *e, int fd, uint8_t how, mesh_slice bytes)
     mesh_buf_fini(&whole);
 }
 
+/* Logs in on a new socket, with the credential of that name. Returns the socket for the next chunks. */
+static int reconnect(edge_under_test *e, int fd, mesh_slice name)
+{
+    char *token = fuzz_cluster_credential(name);
+    if (token == NULL || e->open == SOCKETS_MAX) {
+        return fd;
+    }
+    close(fd);
+    fd = connect_client(e);
+    put_upgrade(e, fd, false);
+    put_hello(e, fd, token);
+    return fd;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     edge_under_test *e = start();
     int fd = connect_client(e);
     mesh_slice rest = { data, size }, chunk;
     while (fuzz_chunk(&rest, &chunk)) {
-        if (chunk.size > 0) {
+        if (chunk.size > 0 && chunk.data[0] == HELLO) {
+            fd = reconnect(e, fd, (mesh_slice){ chunk.data + 1, chunk.size - 1 });
+        } else if (chunk.size > 0) {
             step(e, fd, chunk.data[0], (mesh_slice){ chunk.data + 1, chunk.size - 1 });
         }
     }

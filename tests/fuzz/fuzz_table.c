@@ -1,16 +1,20 @@
 /* Compares LevelDB's lookups, which use the filters in table files, with an iterator, which does not. Each chunk of the
- * input is a byte of flags and a key. The whole input also serves as the file and the row that select the format. */
+ * input is a byte of flags and a key. The whole input also serves as the file and the row that select the format.
+ * The row check must find the table files intact, and must survive their damage. */
 #include <assert.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "command/backup/backup_files.h"
+#include "mesh/base/num.h"
 #include "mesh/base/rand.h"
 #include "mesh/os/file.h"
 #include "store/kv/files/kv_files.h"
 #include "store/kv/files/kv_table_blocks.h"
 #include "store/kv/files/kv_table_filter.h"
+#include "store/kv/files/kv_verify.h"
 #include "store/kv/key.h"
 #include "store/kv/leveldb/kv_format.h"
 #include "store/kv/leveldb/kv_leveldb.h"
@@ -19,7 +23,7 @@
 #define ROWS_MAX 64
 #define LARGE_WORDS 1500 /* six such values fill the range of one filter */
 
-enum { DELETE = 1, LARGE = 2, FLUSH = 4, OTHER_FORMAT = 8 };
+enum { DELETE = 1, LARGE = 2, FLUSH = 4, OTHER_FORMAT = 8, DAMAGE = 16 };
 
 static atomic_bool is_v2;
 
@@ -82,21 +86,26 @@ static void compare(leveldb_t *db, mesh_slice key)
     leveldb_readoptions_destroy(options);
 }
 
-static void run(leveldb_t *db, mesh_slice input)
+/* Returns the key of the last row that has the flag DAMAGE. */
+static mesh_slice run(leveldb_t *db, mesh_slice input)
 {
-    mesh_slice keys[ROWS_MAX], chunk;
+    mesh_slice keys[ROWS_MAX], chunk, patch = { 0 };
     mesh_rand rand = { 1 };
     size_t n = 0;
     while (n < ROWS_MAX && fuzz_chunk(&input, &chunk) && chunk.size > 0) {
         keys[n] = (mesh_slice){ chunk.data + 1, chunk.size - 1 };
         write_row(db, chunk.data[0], keys[n], &rand);
         (void)store_kv_table_filter_matches(chunk, keys[0]); /* any bytes are safe as a filter */
+        if ((chunk.data[0] & DAMAGE) != 0) {
+            patch = keys[n];
+        }
         n++;
     }
     flush(db);
     for (size_t i = 0; i < n; i++) {
         compare(db, keys[i]);
     }
+    return patch;
 }
 
 static bool is_rewriting(store_kv *kv)
@@ -160,6 +169,37 @@ static void choose_format(mesh_slice input)
     store_kv_format_close(&restarted);
 }
 
+static mesh_err verify(void)
+{
+    store_kv_verification verification = { 0 };
+    store_kv_manifest manifest = { 0 };
+    const mesh_err err = store_kv_verify_range(&verification, &manifest, fuzz_dir());
+    assert(err == MESH_OK || verification.damage[0] != '\0');
+    store_kv_manifest_fini(&manifest);
+    return err;
+}
+
+/* Overwrites a part of the first table file, and then deletes it. The first byte of `patch` is the distance from the
+ * end, where the footer has no checksum. */
+static void damage_file(mesh_slice patch)
+{
+    char pattern[STORE_KV_PATH];
+    glob_t files;
+    mesh_buf table = { 0 };
+    store_kv_path_concat(pattern, fuzz_dir(), "/*.ldb");
+    if (patch.size > 1 && glob(pattern, 0, NULL, &files) == 0) {
+        fuzz_must(mesh_file_read(files.gl_pathv[0], SIZE_MAX / 2, &table));
+        const size_t distance = mesh_min((size_t)patch.data[0], table.size);
+        memcpy(table.data + table.size - distance, patch.data + 1, mesh_min(patch.size - 1, distance));
+        fuzz_must(mesh_file_write(files.gl_pathv[0], 0600, mesh_buf_slice(&table)));
+        (void)verify();
+        fuzz_must(unlink(files.gl_pathv[0]) == 0 ? MESH_OK : MESH_IO);
+        (void)verify();
+        globfree(&files);
+    }
+    mesh_buf_fini(&table);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     choose_format((mesh_slice){ data, size });
@@ -173,8 +213,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!is_v2) {
         switch_format();
     }
-    run(db, (mesh_slice){ data, size });
+    const mesh_slice patch = run(db, (mesh_slice){ data, size });
     leveldb_close(db);
+    fuzz_must(verify());
+    damage_file(patch);
     leveldb_destroy_db(options, fuzz_dir(), &error);
     assert(error == NULL);
     leveldb_options_destroy(options);

@@ -21,6 +21,7 @@ static void check(const mesh_http_reply *reply)
     mesh_webhook_verdict verdict = { 0 };
     if (mesh_webhook_json_read(reply->body, &verdict) != MESH_OK) {
         assert(verdict.body == NULL && verdict.refuse == NULL);
+        (void)mesh_webhook_json_is_truncated(reply->body);
         return;
     }
     if (verdict.body != NULL) {

@@ -3,6 +3,9 @@
 #ifndef TESTS_FUZZ_REPLICAS_H
 #define TESTS_FUZZ_REPLICAS_H
 
+/* With this bit in the bitmap, the stores do not run after the step, so the next write shares its log entry. */
+#define FUZZ_REPLICAS_HOLD 8
+
 typedef enum fuzz_replicas_step {
     FUZZ_REPLICAS_ROUTER,   /* the data is a message from the router */
     FUZZ_REPLICAS_OPERATOR, /* a message from the operator */

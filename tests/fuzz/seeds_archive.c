@@ -147,6 +147,63 @@ static void suspend_tenant(shard *s)
     apply(s, &msg);
 }
 
+static void use_code(shard *s)
+{
+    Mesh__Token token = MESH__TOKEN__INIT;
+    token.jti = "code";
+    Mesh__CodeUse use = MESH__CODE_USE__INIT;
+    use.token = &token;
+    use.by = "login";
+    MESH_MSG(msg, CODE_USE, code_use, &use);
+    msg.key = use.user = "default/ann";
+    apply(s, &msg);
+}
+
+static void remove_push(shard *s)
+{
+    Mesh__Attach attach = MESH__ATTACH__INIT;
+    attach.device = "phone";
+    attach.session = 1;
+    attach.fresh = true;
+    attach.edge = "edge1";
+    MESH_MSG(logs_in, ATTACH, attach, &attach);
+    logs_in.key = attach.user = "default/ann";
+    apply(s, &logs_in);
+    Mesh__PushSet set = MESH__PUSH_SET__INIT;
+    set.device = attach.device;
+    MESH_MSG(msg, PUSH_SET, push_set, &set);
+    msg.key = set.user = attach.user;
+    apply(s, &msg);
+}
+
+static void create_direct_chat(shard *s, mesh_qid *chat)
+{
+    Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
+    create.user = "default/ann";
+    create.client_msg_id = "direct";
+    create.kind = MESH__CHAT_KIND__CHAT_DIRECT;
+    create.members = (char *[]){ "default/bob" };
+    create.n_members = 1;
+    mesh_id_direct(create.user, create.members[0], chat);
+    MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
+    msg.key = create.chat = chat->s;
+    apply(s, &msg);
+}
+
+static void encrypt_chat(shard *s, char *chat)
+{
+    Mesh__Rules rules = MESH__RULES__INIT;
+    rules.encrypted = true;
+    Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
+    edit.user = "default/ann";
+    edit.client_msg_id = "encrypt";
+    edit.op = MESH__EDIT_OP__EDIT_RULES;
+    edit.rules = &rules;
+    MESH_MSG(msg, CHAT_EDIT_MORE, chat_edit_more, &edit);
+    msg.key = edit.chat = chat;
+    apply(s, &msg);
+}
+
 /* Returns the second run. */
 static store_archive_run_id put_runs(shard *s)
 {
@@ -156,7 +213,12 @@ static store_archive_run_id put_runs(shard *s)
     put_log(s, first);
     const store_archive_run_id second = open_run(s, first.id);
     seeds_log_thread(apply, s);
+    mesh_qid direct;
+    create_direct_chat(s, &direct);
     s->now_ms = FUZZ_ARCHIVE_CUT_MS;
+    use_code(s);
+    remove_push(s);
+    encrypt_chat(s, direct.s);
     seeds_log_removals(apply, s);
     suspend_tenant(s);
     put_log(s, second);

@@ -8,6 +8,8 @@
 #define ANN "default/ann"
 #define BOB "default/bob"
 #define CHAT "default/g:1"
+#define CHANNEL "default/g:3"
+#define ERA 5
 #define START_MS UINT64_C(1700000000000)
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
 
@@ -57,7 +59,7 @@ static seed_log begin(mesh_buf *out)
 {
     seed_log log = { out, START_MS };
     Mesh__Genesis genesis = MESH__GENESIS__INIT;
-    genesis.era = 5;
+    genesis.era = ERA;
     genesis.cluster = "parley";
     MESH_MSG(msg, GENESIS, genesis, &genesis);
     append(&log, &msg);
@@ -151,6 +153,9 @@ static void append_former_notices(seed_log *log)
     append_notice(log, &to_chat);
     step.cleared_seq = 1;
     append_notice(log, &to_chat);
+    to_chat.former_step = NULL;
+    to_chat.succession = true;
+    append_notice(log, &to_chat);
 }
 
 static void append_progress(seed_log *log)
@@ -184,6 +189,22 @@ static void append_edit(seed_log *log, Mesh__EditOp op, char *member)
     msg.encrypted_members = 300;
     msg.guests_inherit_last = true;
     append_keyed(log, &msg, CHAT);
+}
+
+/* The user has blocked the author of the overdue message, so the chat looks for another one. */
+static void append_search(seed_log *log)
+{
+    Mesh__OverdueRange range = MESH__OVERDUE_RANGE__INIT;
+    range.first_seq = 1;
+    range.last_seq = 2;
+    range.search = true;
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = CHAT;
+    marks.user = BOB;
+    marks.author = "default/cyd";
+    marks.undelivered_seq = range.last_seq;
+    marks.overdue = &range;
+    append_notice(log, &marks);
 }
 
 static void append_overdue(seed_log *log)
@@ -226,6 +247,7 @@ static void put_internal_entries(mesh_buf *out)
     hooks.n_hooks = 1;
     MESH_MSG(msg, HOOKS, hooks, &hooks);
     append(&log, &msg);
+    append_search(&log);
     append_notices(&log);
     append_former_notices(&log);
     append_overdue(&log);
@@ -303,6 +325,20 @@ static void put_abuse(mesh_buf *out)
 
 /* ---- the webhook event `versions` ---- */
 
+static void append_text(seed_log *log, char *user, char *chat, char *id, char *mention)
+{
+    Mesh__Send send = MESH__SEND__INIT;
+    send.user = user;
+    send.chat = chat;
+    send.client_msg_id = id;
+    send.content_type = "text/plain";
+    send.body = (ProtobufCBinaryData){ 2, (uint8_t *)"hi" };
+    send.mentions = &mention;
+    send.n_mentions = mention != NULL;
+    MESH_MSG(msg, SEND_MORE, send_more, &send);
+    append_keyed(log, &msg, chat);
+}
+
 static void append_stream(seed_log *log, char *id)
 {
     Mesh__Send send = MESH__SEND__INIT;
@@ -337,6 +373,17 @@ static void append_chat_deletion(seed_log *log)
     append_keyed(log, &msg, CHAT);
 }
 
+static void append_erasure(seed_log *log, char *user)
+{
+    Mesh__Erasing erasing = MESH__ERASING__INIT;
+    erasing.number = 1;
+    Mesh__Marks erasure = MESH__MARKS__INIT;
+    erasure.to = CHAT;
+    erasure.user = user;
+    erasure.erasing = &erasing;
+    append_notice(log, &erasure);
+}
+
 static void put_versions(mesh_buf *out)
 {
     seed_log log = begin(out);
@@ -350,17 +397,196 @@ static void put_versions(mesh_buf *out)
     append(&log, &msg);
     seeds_log_thread(append_with_policy, &log);
     append_hook_done(&log, 3);
+    append_text(&log, BOB, CHAT, "erased", ANN);
+    append_text(&log, ANN, CHAT, "mention", BOB);
+    append_erasure(&log, BOB); /* leaves a gap */
     append_stream(&log, "s");
     append_chat_deletion(&log);
-    Mesh__Erasing erasing = MESH__ERASING__INIT;
-    erasing.number = 1;
-    Mesh__Marks erasure = MESH__MARKS__INIT;
-    erasure.to = CHAT;
-    erasure.user = BOB;
-    erasure.erasing = &erasing;
-    append_notice(&log, &erasure);
+    append_erasure(&log, BOB);
     log.stamp += 8 * DAY_MS;
     append_hook_done(&log, 0);
+    seeds_put_buf(out);
+}
+
+/* ---- forwards of an erased user's messages ---- */
+
+static void put_forwards(mesh_buf *out)
+{
+    seed_log log = begin(out);
+    Mesh__ForwardNotice forward = MESH__FORWARD_NOTICE__INIT;
+    forward.seq = 2;
+    Mesh__Marks notice = MESH__MARKS__INIT;
+    notice.to = BOB;
+    notice.chat = CHAT;
+    notice.forward = &forward;
+    append_notice(&log, &notice);
+    Mesh__ForwardRange range = MESH__FORWARD_RANGE__INIT;
+    range.first_seq = range.last_seq = forward.seq;
+    Mesh__Erasing erasing = MESH__ERASING__INIT;
+    erasing.number = 1;
+    erasing.forwards = &range;
+    Mesh__Marks visit = MESH__MARKS__INIT;
+    visit.to = CHAT;
+    visit.user = BOB;
+    visit.erasing = &erasing;
+    append_notice(&log, &visit);
+    seeds_put_buf(out);
+}
+
+/* ---- a channel's earlier posts ---- */
+
+static void append_channel(seed_log *log)
+{
+    Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
+    create.user = ANN;
+    create.chat = CHANNEL;
+    create.client_msg_id = create.name = "news";
+    create.members = (char *[]){ BOB };
+    create.n_members = 1;
+    create.channel = true;
+    MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
+    append_keyed(log, &msg, CHANNEL);
+    append_text(log, ANN, CHANNEL, "post", NULL);
+}
+
+static void put_earlier_posts(mesh_buf *out)
+{
+    seed_log log = begin(out);
+    append_channel(&log);
+    Mesh__ChannelPass pass = MESH__CHANNEL_PASS__INIT;
+    pass.chat = CHANNEL;
+    pass.limit = 10;
+    pass.skipped = (char *[]){ "default/cyd" };
+    pass.n_skipped = 1;
+    MESH_MSG(msg, CHANNEL_PASS, channel_pass, &pass);
+    append_keyed(&log, &msg, CHANNEL);
+    Mesh__EarlierPosts range = MESH__EARLIER_POSTS__INIT;
+    range.last_announcement_seq = range.last_post_seq = 2;
+    Mesh__Marks reply = MESH__MARKS__INIT;
+    reply.to = CHANNEL;
+    reply.user = BOB;
+    reply.author = "default/cyd";
+    reply.wants_notice = true;
+    reply.earlier_posts = &range;
+    append_notice(&log, &reply);
+    seeds_put_buf(out);
+}
+
+/* ---- reconciliation with a shard that has lost entries ---- */
+
+static void append_step(seed_log *log, Mesh__ReconcilePhase phase, Mesh__ReconcileItem **items, size_t n)
+{
+    Mesh__ReconcileStep step = MESH__RECONCILE_STEP__INIT;
+    step.generation = step.shard = 1;
+    step.phase = phase;
+    step.items = items;
+    step.n_items = n;
+    MESH_MSG(msg, RECONCILE_STEP, reconcile_step, &step);
+    append(log, &msg);
+}
+
+static void put_reconciliation(mesh_buf *out)
+{
+    Mesh__InboxEnd inbox = MESH__INBOX_END__INIT;
+    Mesh__ChatEnd shorter = MESH__CHAT_END__INIT, lost = MESH__CHAT_END__INIT;
+    shorter.last_seq = shorter.readable_seq = shorter.count = shorter.read_limit = 1;
+    Mesh__ReconcileItem group = MESH__RECONCILE_ITEM__INIT;
+    group.user = BOB;
+    group.chat = CHAT;
+    group.seq = 2;
+    group.inbox_end = &inbox;
+    group.chat_end = &shorter;
+    Mesh__ReconcileItem channel = group, block = group;
+    channel.chat = CHANNEL;
+    channel.chat_end = &lost;
+    Mesh__ReconcileItem absent = group;
+    absent.user = ANN;
+    absent.chat_end = &lost;
+    block.user = ANN;
+    block.person = BOB;
+    Mesh__ReconcileItem *items[] = { &group, &channel, &absent, &block };
+
+    seed_log log = begin(out);
+    seeds_log_thread(append, &log);
+    append_channel(&log);
+    append_block(&log);
+    for (Mesh__ReconcilePhase phase = 0; phase < MESH__RECONCILE_PHASE__RECONCILE_FINISHED; phase++) {
+        const bool has_items =
+            phase > MESH__RECONCILE_PHASE__RECONCILE_WAITING && phase != MESH__RECONCILE_PHASE__RECONCILE_RENEWAL;
+        append_step(&log, phase, items, has_items ? sizeof items / sizeof *items : 0);
+    }
+    Mesh__Done done = MESH__DONE__INIT;
+    MESH_MSG(msg, RECOVERY_DONE, recovery_done, &done);
+    append(&log, &msg);
+    seeds_put_buf(out);
+}
+
+/* ---- the backoff of push notifications ---- */
+
+static void append_push_device(seed_log *log)
+{
+    Mesh__Attach attach = MESH__ATTACH__INIT;
+    Mesh__PushTarget target = MESH__PUSH_TARGET__INIT;
+    Mesh__PushSet set = MESH__PUSH_SET__INIT;
+    attach.user = set.user = BOB;
+    attach.device = set.device = "phone";
+    attach.session = 1;
+    attach.fresh = true;
+    attach.edge = "edge1";
+    target.platform = MESH__PUSH_PLATFORM__PUSH_FCM;
+    target.token = "token";
+    set.target = &target;
+    MESH_MSG(logs_in, ATTACH, attach, &attach);
+    MESH_MSG(registers, PUSH_SET, push_set, &set);
+    append_keyed(log, &logs_in, BOB);
+    append_keyed(log, &registers, BOB);
+}
+
+static void put_push_failures(mesh_buf *out)
+{
+    seed_log log = begin(out);
+    append_push_device(&log);
+    append_text(&log, ANN, CHAT, "m", NULL);
+    Mesh__PushFate fate = MESH__PUSH_FATE__INIT;
+    fate.device = "phone";
+    fate.number = 1;
+    fate.verdict = MESH__PUSH_VERDICT__PUSH_HELD;
+    fate.until_ms = START_MS + DAY_MS;
+    fate.failed = fate.until_new_message = true;
+    Mesh__PushFates fates = MESH__PUSH_FATES__INIT;
+    fates.user = BOB;
+    fates.era = ERA;
+    fates.upto = 3;
+    fates.fates = (Mesh__PushFate *[]){ &fate };
+    fates.n_fates = 1;
+    MESH_MSG(msg, PUSH_FATES, push_fates, &fates);
+    append_keyed(&log, &msg, BOB);
+    seeds_put_buf(out);
+}
+
+/* ---- retention periods, and the archive's mark ---- */
+
+static void put_periods(mesh_buf *out)
+{
+    Mesh__RetentionSet set = MESH__RETENTION_SET__INIT;
+    Mesh__OwnerCheck check = MESH__OWNER_CHECK__INIT;
+    Mesh__RetentionApply apply = MESH__RETENTION_APPLY__INIT;
+    Mesh__ArchiveMark mark = MESH__ARCHIVE_MARK__INIT;
+    MESH_MSG(of_messages, RETENTION_SET, retention_set, &set);
+    MESH_MSG(of_files, OWNER_CHECK, owner_check, &check);
+    MESH_MSG(ends_wait, RETENTION_APPLY, retention_apply, &apply);
+    MESH_MSG(marks, ARCHIVE_MARK, archive_mark, &mark);
+    check.store = MESH__OWNER_STORE__OWNER_MEDIA;
+    check.value = 1;
+    seed_log log = begin(out);
+    for (uint32_t days = 2; days > 0; days--) {
+        set.is_first = days == 2;
+        set.days = check.keep_days = apply.days = days;
+        append(&log, &of_messages);
+        append(&log, &of_files);
+    }
+    append(&log, &ends_wait);
+    append(&log, &marks);
     seeds_put_buf(out);
 }
 
@@ -418,4 +644,9 @@ void seeds_entries(mesh_buf *out)
     put_abuse(out);
     put_repairs(out);
     put_versions(out);
+    put_forwards(out);
+    put_earlier_posts(out);
+    put_reconciliation(out);
+    put_periods(out);
+    put_push_failures(out);
 }

@@ -47,6 +47,9 @@ static void put_webhook_job(void)
     entry.body = (ProtobufCBinaryData){ 2, (uint8_t *)"hi" };
     entry.metadata = "{\"a\":18446744073709551616}";
     entry.poll = &poll;
+    entry.via = "helper";
+    entry.patched_keys = (char *[]){ "\"a\"" };
+    entry.n_patched_keys = 1;
     Mesh__HookNews news = MESH__HOOK_NEWS__INIT;
     news.kind = MESH__HOOK_KIND__HOOK_UNDELIVERED;
     news.thread = 1;
@@ -82,6 +85,7 @@ static void put_webhooks(const char *dir)
          "e\r\n{\"refuse\":\"x\"}\r\n0\r\n\r\n");
     SEED("HTTP/1.1 503 Busy\r\nRetry-After: 5\r\nContent-Length: 9\r\n\r\n<html>");
     put_webhook_job();
+    SEED("HTTP/1.1 200 OK\r\n\r\n{\"refuse\":\"trunc");
 }
 
 static void put_gateways(const char *dir)
@@ -140,6 +144,7 @@ static void put_listings(const char *dir)
          "<Expiration>2030-01-31T14:04:30.5Z</Expiration>");
     SEED("{\"AccessKeyId\":\"a\",\"SecretAccessKey\":\"b\",\"Token\":\"c\","
          "\"Expiration\":\"2030-01-31T14:04:30+01:00\"}");
+    SEED("<Key>" FILE_ID ".bytes.5</Key><Key>" FILE_ID ".named.7.default~/~~g:1</Key><Key>parley.test.edge1</Key>");
 }
 
 void seeds_http(const char *dir)

@@ -1,4 +1,5 @@
 /* Seeds for fuzz_operator.c. */
+#include <stdio.h>
 #include <string.h>
 
 #include "mesh/base/id.h"
@@ -150,6 +151,24 @@ static void put_moderation(mesh_buf *out)
     seeds_chunk(out, NULL, packed.data, packed.size);
     mesh_buf_fini(&packed);
     seeds_put_buf(out);
+
+    begin(out, "b|default|7.61", "");
+    seeds_chunk_msg(out, NULL, &msg);
+    seeds_put_buf(out);
+}
+
+/* Two replicas have different bad rows, and differ in a row of that table. */
+static void put_replicas(mesh_buf *out, const char *table)
+{
+    static const char second[] = "bad_rows=1\nbad_row.0=table user, key 02\ndiffering_rows=1\n";
+    char first[256];
+    (void)snprintf(first, sizeof first,
+                   "clock_ms=1\ncheck_drives=1\nbad_rows=1\nbad_row.0=table user, key 01\n"
+                   "difference.0=table %s, key 03\n",
+                   table);
+    begin(out, "d", first);
+    seeds_chunk(out, NULL, second, strlen(second));
+    seeds_put_buf(out);
 }
 
 static void put_diagnosis(mesh_buf *out)
@@ -160,6 +179,14 @@ static void put_diagnosis(mesh_buf *out)
         "clock_ms=1\ndamage=000005.ldb\napplied=4\nreach_term=1\nreach_index=4\ndifference.0=table member\nbad_rows=2\n"
         "bad_row.0=table entry\nhalted_index=5\nhalted_row=table entry\n");
     seeds_put_buf(out);
+    begin(out, "d",
+          "clock_ms=1\ncheck_drives=1\nbad_rows=3\nbad_row.0=table entry, key 01\nremedy.0=replace-message g 2\n"
+          "bad_row.1=table dedupe, key 02\nremedy.1=drop\nbad_row.2=table user, key 03\nremedy.2=restore\n"
+          "differing_rows=1\ndifference.0=table entry, key 04\nversion.04=seq 2\n"
+          "bucket=1\nbucket_origins=1\nbucket_cors=https://a\n");
+    seeds_put_buf(out);
+    put_replicas(out, "entry");
+    put_replicas(out, "member");
 }
 
 void seeds_operators(const char *dir, mesh_buf *out)

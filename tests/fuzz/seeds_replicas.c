@@ -6,6 +6,8 @@
 #include "tests/fuzz/replicas.h"
 #include "tests/fuzz/seeds.h"
 
+#define ANN "default/ann"
+#define BOB "default/bob"
 #define CHAT "default/g:1" /* of seeds_log_group */
 #define ROOT 2             /* the seq of its first message */
 #define UNDECODABLE 0xff
@@ -137,6 +139,92 @@ static void put_halt(mesh_buf *out, uint8_t stores)
     seeds_put_buf(out);
 }
 
+static void chunk_write(mesh_buf *out, uint8_t stores, Mesh__Msg *msg, char *key)
+{
+    msg->corr = msg->epoch = 1;
+    msg->key = key;
+    chunk_packed(out, FUZZ_REPLICAS_ROUTER, stores, msg);
+}
+
+static void chunk_send(mesh_buf *out, char *user, char *chat, uint64_t reply_to)
+{
+    Mesh__Send send = MESH__SEND__INIT;
+    send.user = user;
+    send.chat = chat;
+    send.client_msg_id = "m";
+    send.content_type = "text/plain";
+    send.body = (ProtobufCBinaryData){ 2, (uint8_t *)"hi" };
+    send.reply_to = reply_to;
+    MESH_MSG(msg, SEND_MORE, send_more, &send);
+    chunk_write(out, LEADER, &msg, chat);
+}
+
+/* A message from another shard, which shares its log entry with the next write. */
+static void chunk_delivery(mesh_buf *out)
+{
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    entry.chat = "default/g:2";
+    entry.kind = MESH__ENTRY_KIND__ENTRY_TEXT;
+    entry.sender = BOB;
+    entry.seq = entry.count = entry.id = 1;
+    Mesh__Recipient to = MESH__RECIPIENT__INIT;
+    to.user = ANN;
+    Mesh__Append append = MESH__APPEND__INIT;
+    append.entry = &entry;
+    append.users = (Mesh__Recipient *[]){ &to };
+    append.n_users = 1;
+    MESH_MSG(msg, APPEND, append, &append);
+    chunk_write(out, FUZZ_REPLICAS_HOLD, &msg, ANN);
+}
+
+static void chunk_post_rule(mesh_buf *out, uint8_t stores, Mesh__Role role, char *id)
+{
+    Mesh__Rules rules = MESH__RULES__INIT;
+    rules.post = role;
+    Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
+    edit.user = ANN;
+    edit.chat = CHAT;
+    edit.client_msg_id = id;
+    edit.op = MESH__EDIT_OP__EDIT_RULES;
+    edit.rules = &rules;
+    MESH_MSG(msg, CHAT_EDIT_MORE, chat_edit_more, &edit);
+    chunk_write(out, stores, &msg, CHAT);
+}
+
+/* The second reply needs the bad row only after the write before it. */
+static void put_screened_replies(mesh_buf *out)
+{
+    begin(out);
+    chunk_send(out, ANN, CHAT, 0); /* a bad last entry would fail every request before its trial */
+    chunk_spoil(out, ALL, STORE_TABLE_ENTRY, ROOT - 1);
+    chunk_check(out);
+    chunk_delivery(out);
+    chunk_send(out, BOB, CHAT, ROOT);
+    chunk_post_rule(out, LEADER, MESH__ROLE__ROLE_ADMIN, "close");
+    chunk_post_rule(out, FUZZ_REPLICAS_HOLD, MESH__ROLE__ROLE_MEMBER, "open");
+    chunk_send(out, BOB, CHAT, ROOT);
+    seeds_put_buf(out);
+}
+
+static void put_bad_subscriber(mesh_buf *out)
+{
+    Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
+    create.user = ANN;
+    create.chat = CHAT;
+    create.client_msg_id = create.name = "news";
+    create.members = (char *[]){ BOB };
+    create.n_members = 1;
+    create.channel = true;
+    MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
+    chunk_lease(out);
+    chunk_write(out, LEADER, &msg, CHAT);
+    chunk_spoil(out, ALL, STORE_TABLE_SUBSCRIBER, 0);
+    chunk_check(out);
+    chunk_send(out, ANN, CHAT, 0);
+    chunk_wait(out);
+    seeds_put_buf(out);
+}
+
 static void put_local_rows(mesh_buf *out)
 {
     store_key key;
@@ -185,4 +273,6 @@ void seeds_row_checks(const char *dir, mesh_buf *out)
     put_halt(out, FIRST);
     put_halt(out, SECOND);
     put_local_rows(out);
+    put_screened_replies(out);
+    put_bad_subscriber(out);
 }

@@ -15,8 +15,17 @@
 #define FEATURES                                                                                                       \
     "'features':['state','requests','channels','events','streams','previews','backlog','deflate','threads']"
 
+/* CONNECTION is a user's request that has no HTTP endpoint. Those from BACKEND on can use only HTTP. */
+typedef enum sender { USER, CONNECTION, GUEST, READER, BACKEND, AGENT, LIMITED_AGENT } sender;
+
+/* The names for fuzz_cluster_credential. */
+static const char *const credentials[] = {
+    [USER] = "",       [CONNECTION] = "", [GUEST] = "guest",           [READER] = "reader",
+    [BACKEND] = "key", [AGENT] = "agent", [LIMITED_AGENT] = "limited",
+};
+
 typedef struct request {
-    enum { USER, CONNECTION, BACKEND } sender; /* CONNECTION is a user's request that has no HTTP endpoint */
+    sender sender;
     const char *name, *fields;
 } request;
 
@@ -84,6 +93,8 @@ static const struct {
     { "", "password", "'password'" },
     { "", "new_password", "'password'" },
 };
+
+#define GROUP(name) "'client_msg_id':'" name "','name':'" name "','metadata':{'a':1}"
 
 /* A row without a name ends a seed. */
 static const request scenarios[] = {
@@ -160,6 +171,80 @@ static const request scenarios[] = {
     { USER, "report", "'chat':'g','seq':4,'reason':'spam'" },
     { BACKEND, "report.resolve", "'user':'bob'" },
     { BACKEND, "user.ban", "'user':'bob','delete_messages':true,'delete_until_ms':4102444800000" },
+    { BACKEND, "user.ban", "'user':'bob','delete_messages':true,'delete_until_ms':4102444800001" },
+    { USER, "history", "'chat':'g'" },
+    { 0 },
+    /* Enough chats for reading ahead, for the index of pending chats, and for the second round of a guest's `card`. */
+    { USER, "chat.create", GROUP("1") },
+    { USER, "chat.create", GROUP("2") },
+    { USER, "chat.create", GROUP("3") },
+    { USER, "chat.create", GROUP("4") },
+    { USER, "chat.create", GROUP("5") },
+    { USER, "chat.create", GROUP("6") },
+    { USER, "chat.create", GROUP("7") },
+    { USER, "chat.create", GROUP("8") },
+    { GUEST, "card", "'user':'bob'" },
+    { USER, "search", "'query':'hello'" },
+    { BACKEND, "user.export", "'user':'ann'" },
+    { BACKEND, "chats", "'as':'ann','limit':2" },
+    { USER, "chats", "'metadata':{'a':1}" },
+    { USER, "unread", "" },
+    { USER, "read.all", "" },
+    { BACKEND, "send", "'as':'bob','chat':'g','client_msg_id':'a','body':'hello'" },
+    { USER, "read.all", "" },
+    { BACKEND, "chats", "'as':'ann','limit':2,'page_token':'s9-9'" },
+    { BACKEND, "chats", "'as':'ann','limit':2,'page_token':'m1-1.c'" },
+    { 0 },
+    /* Restricted tokens, and the list `changed`. */
+    { AGENT, "send", "'chat':'g','client_msg_id':'a','body':'for you'" },
+    { AGENT, "chat.leave", "'chat':'g','client_msg_id':'b'" },
+    { LIMITED_AGENT, "heads", "'chats':['g','c']" },
+    { LIMITED_AGENT, "history", "'chat':'g'" },
+    { USER, "settings", "'hide_read':true,'push':{'locale':'de'},'changed':['hide_read','push.locale']" },
+    { USER, "audience", "'online':{'to':'known'},'changed':['online']" },
+    { USER, "status", "'show':'invisible','until_ms':4102444800000,'changed':['show','until_ms']" },
+    { BACKEND, "status", "'as':'ann','text':'away'" },
+    { USER, "card.set", "'locale':'de','changed':['locale','none']" },
+    { USER, "status", "'changed':['other']" },
+    { BACKEND, "chat.import", "'chat':'c','messages':[{'as':'','client_msg_id':'i','ts_ms':1700000000000}]" },
+    { BACKEND, "user.revoke", "'user':'ann','device':''" },
+    { READER, "keys.set", "'identity':'key','put':[{'id':'tablet','keys':'key','fallback_key':'two'}]" },
+    { READER, "keys.backup", "'remove':['one']" },
+    { BACKEND, "user.revoke", "'user':'ann','jti':'reader','logged_out_ms':1800000000001" },
+    { READER, "chats", "" },
+    { 0 },
+    /* The records of an export, and logouts. */
+    { USER, "keys.set", "'identity':'key','put':[{'id':'phone','keys':'key','fallback_key':'two'}]" },
+    { USER, "chat.invite", "'chat':'g'" },
+    { BACKEND, "send", "'as':'bob','chat':'g','client_msg_id':'a','body':'spam'" },
+    { USER, "message.react", "'chat':'g','client_msg_id':'b','seq':4,'reaction':'+1'" },
+    { USER, "report", "'chat':'g','seq':4,'reason':'spam'" },
+    { BACKEND, "user.revoke", "'user':'ann','device':'tablet'" },
+    { READER, "chats", "" },
+    { BACKEND, "user.export", "'user':'ann'" },
+    { BACKEND, "user.export", "'user':'unknown'" },
+    { USER, "account.logout", "'device':'laptop'" },
+    { USER, "account.logout", "'all':true" },
+    { GUEST, "chats", "" }, /* the edge would reuse its check of the other tokens */
+    { 0 },
+    /* Former members, annotations, and a deleted account with forwards. */
+    { BACKEND, "send", "'as':'bob','chat':'g','client_msg_id':'a','forward':{'chat':'g','seq':2}" },
+    { BACKEND, "message.edit",
+      "'chat':'g','client_msg_id':'b','seq':2,'metadata_only':true,"
+      "'metadata_patch':{'parley.translations':{'de':'Text'}}" },
+    { USER, "message.edit", "'chat':'g','client_msg_id':'c','seq':2,'body':'other'" },
+    { USER, "stream.finish", "'chat':'g','seq':3" },
+    { BACKEND, "stream.finish", "'as':'ann','chat':'g','seq':3,'metadata_patch':{'a':1}" },
+    { USER, "chat.remove", "'chat':'g','client_msg_id':'d','members':['cyd']" },
+    { BACKEND, "message.edit", "'chat':'g','client_msg_id':'h','seq':2,'metadata_only':true,'metadata_patch':{'b':1}" },
+    { BACKEND, "history", "'as':'cyd','chat':'g'" },
+    { BACKEND, "chat.leave", "'as':'cyd','chat':'c','client_msg_id':'e'" },
+    { BACKEND, "chat.clear", "'as':'cyd','chat':'c','seq':1" },
+    { USER, "chat.convert", "'chat':'g','client_msg_id':'f','channel':true" },
+    { BACKEND, "account.password", "'as':'ann','new_password':'password'" },
+    { BACKEND, "account.delete", "'as':'ann'" },
+    { BACKEND, "user.erase", "'user':'ann'" },
+    { BACKEND, "chat.delete", "'chat':'g','client_msg_id':'g'" },
     { 0 },
 };
 
@@ -203,11 +288,26 @@ static void chunk_frame(mesh_buf *out, const char *head, const request *r, edge_
     seeds_chunk(out, head, text.data, text.size);
 }
 
+/* Returns the name of the credential for new sessions, or NULL if the seed's latest sessions can send the request. */
+static const char *next_login(const request *r, const mesh_buf *out)
+{
+    static const char *current;
+    const char *needed = credentials[r->sender < BACKEND ? r->sender : USER];
+    if (out->size > 0 && (r->sender >= BACKEND || strcmp(needed, current) == 0)) {
+        return NULL;
+    }
+    return current = needed;
+}
+
 /* Sends the request twice, and changes or replaces the second response. */
 static void put_edge(const request *r, mesh_buf *out)
 {
-    if (out->size == 0) {
-        seeds_chunk(out, "\3", "", 0);
+    if (r->sender > BACKEND) {
+        return;
+    }
+    const char *login = next_login(r, out);
+    if (login != NULL) {
+        seeds_chunk(out, "\3", login, strlen(login));
         chunk_frame(out, "\1", &(request){ CONNECTION, "hello", "'device':'phone'," FEATURES }, EDGE_JSON);
         chunk_frame(out, "\2", &(request){ CONNECTION, "hello", "'device':'laptop'," FEATURES }, EDGE_PROTOBUF);
     }
@@ -244,13 +344,21 @@ static void put_edge(const request *r, mesh_buf *out)
     } else {
         chunk_frame(out, "\2", r, EDGE_PROTOBUF);
     }
+    if (strcmp(r->name, "user.erase") == 0) {
+        seeds_chunk(out, "\xff", "", 0); /* 31 seconds pass, after which the erasure starts */
+    }
 }
 
 static void put_socket(const request *r, mesh_buf *out)
 {
-    if (r->sender != BACKEND) {
-        chunk_frame(out, out->size == 0 ? "\x9d" : "\x98", r, EDGE_JSON); /* a text frame; the first also logs in */
+    if (r->sender >= BACKEND) {
+        return;
     }
+    const char *login = next_login(r, out);
+    if (login != NULL) {
+        seeds_chunk(out, "\4", login, strlen(login));
+    }
+    chunk_frame(out, "\x98", r, EDGE_JSON); /* a text frame */
 }
 
 static void put_http(const request *r, mesh_buf *out)
@@ -262,10 +370,13 @@ static void put_http(const request *r, mesh_buf *out)
     } else {
         encode_body("{", r);
     }
-    mesh_buf_printf(out, "POST /v1/%s HTTP/1.1\r\nHost: x\r\n%sContent-Length: %zu\r\n\r\n%s",
-                    r->sender == CONNECTION ? "poll" : r->name,
-                    r->sender == BACKEND ? "Authorization: Bearer key\r\n" : "Accept-Encoding: gzip\r\n",
-                    strlen(hello) + text.size, hello);
+    mesh_buf_printf(out, "POST /v1/%s HTTP/1.1\r\nHost: x\r\n", r->sender == CONNECTION ? "poll" : r->name);
+    if (credentials[r->sender][0] != '\0') {
+        mesh_buf_printf(out, "Authorization: Bearer %s\r\n", credentials[r->sender]);
+    } else {
+        mesh_buf_puts(out, "Accept-Encoding: gzip\r\n");
+    }
+    mesh_buf_printf(out, "Content-Length: %zu\r\n\r\n%s", strlen(hello) + text.size, hello);
     mesh_buf_put(out, text.data, text.size);
 }
 

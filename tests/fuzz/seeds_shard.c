@@ -10,6 +10,7 @@
 #define ANN "default/ann"
 #define BOB "default/bob"
 #define CHAT "default/g:1" /* of seeds_log_group */
+#define CHANNEL "default/g:2"
 
 static void chunk_step(mesh_buf *out, fuzz_shard_step step, mesh_slice data)
 {
@@ -131,10 +132,16 @@ static void put_pull(const table_change *change, mesh_buf *out, const char *head
 
 /* ---- the tenant index ---- */
 
+static mesh_qid id_in_slot(mesh_slot slot)
+{
+    mesh_qid id = { 0 };
+    mesh_id_in_slot(mesh_conf_hash_key(fuzz_conf_nodes()), "default/", slot, &id);
+    return id;
+}
+
 static void chunk_scan(mesh_buf *out, Mesh__ScanTarget target, Mesh__UsageCounts *usage)
 {
-    mesh_qid key = { 0 };
-    mesh_id_in_slot(mesh_conf_hash_key(fuzz_conf_nodes()), "default/", 0, &key);
+    mesh_qid key = id_in_slot(0);
     Mesh__DirectoryScan scan = MESH__DIRECTORY_SCAN__INIT;
     scan.tenant = "default/";
     scan.target = target;
@@ -276,6 +283,19 @@ static void chunk_keys_query(mesh_buf *out)
     mesh_buf_fini(&packed);
 }
 
+static void chunk_filtered_chats(mesh_buf *out)
+{
+    Mesh__ChatFilter filter = MESH__CHAT_FILTER__INIT;
+    filter.metadata = "{\"a\":1}";
+    Mesh__UserChats list = MESH__USER_CHATS__INIT;
+    MESH_MSG(msg, USER_CHATS, user_chats, &list);
+    msg.key = list.user = ANN;
+    msg.corr = msg.epoch = 1;
+    list.limit = 10;
+    list.filter = &filter;
+    from_router(out, &msg);
+}
+
 static void chunk_recipients(mesh_buf *out, char *chat, char *user)
 {
     Mesh__DeliveryQuery query = MESH__DELIVERY_QUERY__INIT;
@@ -296,6 +316,8 @@ static void put_reads(mesh_buf *out, mesh_arena *arena)
     }
     chunk_keys_query(out);
     chunk_recipients(out, CHAT, "default/outsider");
+    chunk_restart(out); /* empties the caches */
+    chunk_filtered_chats(out);
     seeds_put_buf(out);
 }
 
@@ -346,6 +368,153 @@ static void put_recipients(mesh_buf *out)
     seeds_put_buf(out);
 }
 
+/* ---- reconciliation ---- */
+
+#define GENERATION 5
+
+static Mesh__Msg status_message(Mesh__RecoveryStatus *status)
+{
+    mesh__recovery_status__init(status);
+    status->from = 1;
+    status->epoch = 1;
+    status->reconciles = GENERATION;
+    status->is_settled = true;
+    MESH_MSG(msg, RECOVERY_REPORT, recovery_report, status);
+    return msg;
+}
+
+/* The user's shard is ahead of the chat. */
+static void chunk_query(mesh_buf *out, char *chat, char *user)
+{
+    Mesh__InboxEnd inbox = MESH__INBOX_END__INIT;
+    inbox.last_seq = inbox.read_seq = inbox.read_count = inbox.roster_version = inbox.bans_version = 9;
+    Mesh__ReconcileItem item = MESH__RECONCILE_ITEM__INIT;
+    item.user = user;
+    item.chat = chat;
+    item.inbox_end = &inbox;
+    Mesh__ReconcileStep step = MESH__RECONCILE_STEP__INIT;
+    step.generation = GENERATION;
+    step.phase = MESH__RECONCILE_PHASE__RECONCILE_POSITIONS;
+    step.items = (Mesh__ReconcileItem *[]){ &item };
+    step.n_items = 1;
+    MESH_MSG(msg, RECONCILE_QUERY, reconcile_query, &step);
+    chunk_request(out, &msg, "");
+}
+
+/* The shard keeps a copy of another shard's entry, because the user has a device. */
+static void chunk_delivery(mesh_buf *out)
+{
+    Mesh__Attach attach = MESH__ATTACH__INIT;
+    attach.user = ANN;
+    attach.device = "phone";
+    attach.session = 1;
+    attach.fresh = true;
+    attach.edge = "edge1";
+    MESH_MSG(logs_in, ATTACH, attach, &attach);
+    chunk_request(out, &logs_in, ANN);
+
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    mesh_qid chat = id_in_slot(MESH_SLOTS - 1);
+    entry.chat = chat.s;
+    entry.kind = MESH__ENTRY_KIND__ENTRY_CREATED;
+    entry.sender = BOB;
+    entry.seq = entry.count = entry.id = 1;
+    entry.name = "room";
+    entry.users = (char *[]){ ANN };
+    entry.n_users = 1;
+    Mesh__Recipient to = MESH__RECIPIENT__INIT;
+    to.user = ANN;
+    Mesh__Append append = MESH__APPEND__INIT;
+    append.entry = &entry;
+    append.users = (Mesh__Recipient *[]){ &to };
+    append.n_users = 1;
+    MESH_MSG(msg, APPEND, append, &append);
+    chunk_request(out, &msg, ANN);
+}
+
+static void chunk_block(mesh_buf *out)
+{
+    Mesh__StateSet block = MESH__STATE_SET__INIT;
+    block.user = ANN;
+    block.op = MESH__STATE_OP__STATE_BLOCK;
+    block.person = BOB;
+    block.number = 1;
+    MESH_MSG(msg, STATE_SET, state_set, &block);
+    chunk_request(out, &msg, ANN);
+}
+
+/* Shard 0 has been recovered, and the seed sends the reports of shard 1. */
+static void put_reconciliation(mesh_buf *out)
+{
+    mesh_qid direct, subscriber = id_in_slot(0);
+    mesh_id_direct(ANN, BOB, &direct);
+    begin_shard_0(out);
+    seeds_log_group(from_router, out);
+    seeds_log_thread(from_router, out);
+    chunk_create(out, CHANNEL, subscriber.s);
+    chunk_create(out, direct.s, BOB);
+    chunk_delivery(out);
+    chunk_block(out);
+    chunk_restart(out);
+
+    Mesh__Generation generation = MESH__GENERATION__INIT;
+    generation.number = generation.id = GENERATION;
+    generation.recovery = MESH__RECOVERY_STATE__RECOVERY_PAUSED;
+    chunk_packed(out, FUZZ_SHARD_GENERATION, &generation);
+    chunk_query(out, CHAT, BOB);
+    chunk_query(out, CHANNEL, subscriber.s);
+    Mesh__RecoveryStatus status;
+    Mesh__Msg report = status_message(&status);
+    chunk_request(out, &report, "");
+    status.is_done = true;
+    chunk_request(out, &report, "");
+    for (int i = 0; i < 2; i++) { /* each phase takes a few turns */
+        chunk_step(out, FUZZ_SHARD_WAIT, fuzz_slice("................"));
+    }
+    status.from = 0; /* no router delivers the notices for which the shard's own report waits */
+    chunk_request(out, &report, "");
+    chunk_step(out, FUZZ_SHARD_WAIT, fuzz_slice("...."));
+
+    Store__ReconciliationRow row = STORE__RECONCILIATION_ROW__INIT;
+    row.generation = GENERATION;
+    row.phase = MESH__RECONCILE_PHASE__RECONCILE_FOLLOWERS;
+    row.after = (ProtobufCBinaryData){ 1, (uint8_t[]){ STORE_TABLE_FOLLOWERS } };
+    chunk_packed(out, FUZZ_SHARD_RECONCILIATION, &row);
+    chunk_restart(out);
+    seeds_put_buf(out);
+}
+
+/* ---- retention periods ---- */
+
+static void put_retention(mesh_buf *out)
+{
+    Mesh__RetentionPeriod period = MESH__RETENTION_PERIOD__INIT;
+    period.days = 30;
+    period.pending_days = 7;
+    period.from_ms = 1700000001000;
+    Mesh__RetentionApply apply = MESH__RETENTION_APPLY__INIT;
+    apply.days = period.pending_days;
+    MESH_MSG(msg, RETENTION_APPLY, retention_apply, &apply);
+    begin_shard_0(out);
+    seeds_log_group(from_router, out);
+    chunk_restart(out);
+    chunk_packed(out, FUZZ_SHARD_RETENTION, &period);
+    from_operator(out, &msg, "");
+    chunk_step(out, FUZZ_SHARD_WAIT, fuzz_slice(".."));
+    seeds_put_buf(out);
+}
+
+static void chunk_relayed_status(mesh_buf *out)
+{
+    Mesh__RecoveryStatus status;
+    Mesh__Msg msg = status_message(&status);
+    msg.body_case = MESH__MSG__BODY_RECOVERY_STATUS;
+    msg.corr = msg.epoch = 1;
+    seeds_chunk_msg(out, "\3", &msg);
+    msg.body_case = MESH__MSG__BODY_RECOVERY_REPORT;
+    seeds_chunk_msg(out, "\4", &msg);
+}
+
 void seeds_shards(const char *dir, mesh_buf *out)
 {
     const char router = FUZZ_SHARD_ROUTER;
@@ -364,10 +533,13 @@ void seeds_shards(const char *dir, mesh_buf *out)
     put_reads(out, arena);
     put_applied(out);
     put_recipients(out);
+    put_reconciliation(out);
+    put_retention(out);
 
     seeds_begin(dir, "router");
     seeds_skip_to(50);
     seeds_tenant_sync(out, "\1");
+    chunk_relayed_status(out);
     seeds_put(out->data, out->size);
     put_pull(&change, out, "\0");
     mesh_arena_destroy(&arena);

@@ -43,6 +43,8 @@ static void put_manifests(const char *dir, mesh_buf *out)
     seeds_begin(dir, "backup");
     mesh_buf_printf(out, "\1%send 00\n", text);
     seeds_put_buf(out);
+    mesh_buf_printf(out, "\1%sfinding 0 bad row: table entry\nend 00\n", text);
+    seeds_put_buf(out);
     mesh_buf_printf(out, " %send ab", text); /* the digest is truncated */
     seeds_put_buf(out);
 }

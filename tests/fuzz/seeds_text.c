@@ -65,6 +65,10 @@ void seeds_texts(const char *dir)
          "plan\n    free\n        guests_inherit_last = on\n    old\n");
     text(REGIONS "    home_regions = \"east west\"\n" REGION_NODES "store\n    check_days = 1\n");
     text(REGIONS REGION_NODES "tenant\n    default\n        blocks_everywhere = on\n");
+    text(REGIONS "    accounts = on\n    users = any\n    tenants = \"a b\"\n"
+                 "edge\n    strict_fields = off\n    token_jwks_file = keys\nmedia\n    s3_clean = 1\n"
+                 "    s3_url = http://a/bucket\n    s3_key_file = key\n"
+                 "tenant\n    a\n        blocks_everywhere = off\n");
 
     seeds_begin(dir, "crashes");
     text("1699990000\n1699999000\n1699999900\n");
@@ -80,6 +84,11 @@ void seeds_texts(const char *dir)
     text("..");
     text("1{\"alg\":\"HS256\"}\n{\"sub\":\"ann\",\"exp\":1700003600,\"tenant\":\"org-1\","
          "\"rights\":[\"parley-guest\"]}");
+    text("1{\"alg\":\"HS256\",\"typ\":\"application/parley-agent+jwt\"}\n{\"sub\":\"ann\",\"exp\":1700003600,"
+         "\"iat\":1700000000,\"jti\":\"a\",\"act\":{\"sub\":\"helper\"},\"rights\":\"read send\",\"chats\":[\"g\"]}");
+    text("2{\"alg\":\"HS256\",\"typ\":\"at+jwt\"}\n{\"sub\":\"ann\",\"exp\":1700003600,\"iss\":\"https://id.example\","
+         "\"client\":{\"id\":\"parley\"},\"profile\":{\"name\":\"Ann\"},\"access.my\":1,"
+         "\"access\":{\"my.app\":{\"roles\":[\"read_only\"]}}}");
 
     seeds_begin(dir, "tenant");
     text("default org-*|org-1|#family all org-* app send,read 2026-01-31 " HASH "\n#reserved team-*/app\n");
@@ -120,6 +129,8 @@ void seeds_texts(const char *dir)
          "\"field\":\"message.token\"}]}]}}");
     text("3{\"errno\":108}");
     text("3{\"error\":\"invalid_grant\",\"error\":1e999}");
+    text("ahttps://push.example:8443/send/a?b=c");
+    text("a" HASH);
 
     seeds_begin(dir, "push_template");
     text("{{{sender} {chat} {count} {metadata.a}{metadata.b}: {text}{text}\n{text} "
@@ -128,6 +139,7 @@ void seeds_texts(const char *dir)
     text("{\"default\":{\"templates\":{\"pt\":{\"title\":\"{chat}\",\"group_body\":\"{text}\"},\"*\":{}}}}\nhi\n{}\npt_"
          "BR");
     text("{\"def*\":{\"sound\":\"a\"},\"org-*\":{}}");
+    text("{\"default\":{\"templates\":{\"zh-Hant\":{},\"zh\":{}}}}\nhi\n{}\nzh-TW");
 
     seeds_begin(dir, "search");
     text("\"new york\" 1.2.3 www.a.b/c\nNew, York 1.2.3 www.a.b/c");
@@ -152,7 +164,8 @@ void seeds_texts(const char *dir)
          "20\r\n{\"type\":\"hello\",\"device\":\"tab\"}\n\r\n0\r\n\r\n"
          "POST /v1/poll HTTP/1.1\r\nHost: x\r\nContent-Length: 23\r\n\r\n{\"type\":\"ping\",\"id\":1}\n");
     text("GET /v1/who?chat=%00&seq=-1 HTTP/1.1\r\nHost: x\r\n\r\n");
-    text("GET /v1/events?device=tab HTTP/1.1\r\nHost: x\r\nAccept-Encoding: gzip\r\n\r\n");
+    text("GET /v1/events?device=tab&lastEventId=1 HTTP/1.1\r\nHost: x\r\n\r\n"
+         "GET /v1/events?device=tab HTTP/1.1\r\nHost: x\r\nAccept-Encoding: gzip\r\n\r\n");
     text("POST /v1/send HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer family\r\nContent-Length: 60\r\n\r\n"
          "{\"tenant\":\"org-1\",\"to\":\"app\",\"client_msg_id\":\"a\",\"body\":\"x\"}"
          "GET /v1/reports?tenant=org-2 HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer family\r\n\r\n"
@@ -175,6 +188,7 @@ void seeds_formats(const char *dir)
     text("edge|PARLEY_HOOK_MY_APP_URL=http://a/\nPARLEY_HOOK_MY_APP_SECRET_FILE=s\nPARLEY_HOOK_MY_APP_EVENTS=message\n"
          "PARLEY_HOOK_MY_APP_TENANT=org-*\nPARLEY_HOOK_B_URL=x\nPARLEY_HOOK_C=1\nPARLEY_WEBHOOK_D_URL=x\n"
          "PARLEY_KEEP_DAYZ=1||");
+    text("edge|PARLEY_EDGE_STRICT_FIELDS=off\nPARLEY_MEDIA_S3_CLEAN=1||");
 
     seeds_begin(dir, "metadata");
     text("{\"a\":1,\"b\":[{\"c\":\"},\\\"\"}],\"d\":19.99}\n{\"a\":null,\"e\":{}}\n{\"a\":1.0,\"e\":null}");
@@ -246,6 +260,8 @@ void seeds_tables(const char *dir)
         }
         seeds_put_buf(&out);
     }
+    seeds_chunk(&out, "\20", "\60\1\377\1", 4); /* damages the footer */
+    seeds_put_buf(&out);
     text("2 6d0a00\n");
     Store__AppliedRow applied = STORE__APPLIED_ROW__INIT;
     applied.level = STORE_GROUP_LEVEL;

@@ -16,6 +16,9 @@ typedef enum fuzz_shard_step {
     FUZZ_SHARD_APPLIED,           /* without an index, it keeps the stored index and term */
     FUZZ_SHARD_SEARCH_CHECKPOINT, /* without a scope, it keeps the stored one */
     FUZZ_SHARD_SEARCH_JOURNAL,
+    FUZZ_SHARD_GENERATION,
+    FUZZ_SHARD_RECONCILIATION, /* with shard 0 */
+    FUZZ_SHARD_RETENTION,      /* of messages */
     /* The same, for an empty row whose key has the chat ID in the data, or that chat's tenant and slot. */
     FUZZ_SHARD_INDEX_KEY,
     FUZZ_SHARD_LISTED_KEY,
