@@ -8,7 +8,7 @@ export const BUDGETS = {
   docs: 4_400,
   'docs/guides': 36_250,
   'docs/clients': 19_550,
-  'docs/operations': 44_200,
+  'docs/operations': 44_220,
   'docs/reference': 41_800,
   'docs/internals': 34_200,
 };

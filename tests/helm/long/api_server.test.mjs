@@ -398,6 +398,7 @@ function runDocumented(heading, text) {
 
 test("the manual's commands update the files, read the token key, and run the check before an upgrade", async () => {
   mkdirSync(join(env.HOME, 'files'));
+  await kubectl('create secret generic parley-files --from-literal api.keys=earlier');
   for (const text of ['first', 'second']) {
     writeFileSync(join(env.HOME, 'files/api.keys'), text);
     await runDocumented('Keys', 'generic parley-files');
@@ -414,7 +415,7 @@ test("the manual's commands update the files, read the token key, and run the ch
   await runDocumented('Upgrading', 'create job');
   for (const passes of [false, true]) {
     await runDocumented('Upgrading', 'helm template');
-    await endCheck('parley', passes);
+    await Promise.all([runDocumented('Upgrading', 'status.conditions'), endCheck('parley', passes)]);
   }
   assert.equal(await edgesOf('parley'), '2 latest');
   await Promise.all([helm('upgrade', 'parley', withTag('v2', values)), endCheck('parley', true)]);
