@@ -31,9 +31,10 @@ static bool is_dotted(const mesh_conf *conf, const char *name)
     return strchr(mesh_conf_str(conf, name), '.') != NULL;
 }
 
-static bool names_existing_file(const mesh_conf *conf, const char *name)
+static bool names_existing_default_key(const mesh_conf *conf, const char *name)
 {
-    return access(mesh_conf_str(conf, name), F_OK) == 0;
+    const char *path = mesh_conf_str(conf, name), *slash = strrchr(path, '/');
+    return strcmp(slash != NULL ? slash + 1 : path, "token.previous.key") == 0 && access(path, F_OK) == 0;
 }
 
 /* ---- conditions on the rest of the config ---- */
@@ -132,11 +133,12 @@ static const struct change {
     { "store.keep_days", is_nonzero, NULL, RETENTION_WAITS },
     { "media.keep_days", is_nonzero, NULL, RETENTION_WAITS },
     /* Resolving a path makes its setting explicit, so this row cannot ask whether the line is absent. */
-    { "edge.token_previous_key_file", names_existing_file, NULL,
+    { "edge.token_previous_key_file", names_existing_default_key, NULL,
       "now token.previous.key by default. The file exists, so its tokens are valid. Delete it if it is a leftover" },
     { "edge.auto_admin_port", is_absent, has_edge_without_admin,
       "always off. Give an edge `admin` if you used its random admin port" },
-    { "media.trash_days", is_absent, NULL, "now 35. To delete files as early as before, set 3" },
+    { "media.trash_days", is_absent, NULL,
+      "now 35. To delete files as early as before, set 3. With a bucket and an archive, lower backup.keep_days too" },
     { "media.moderation_urls", is_absent, has_moderation, "now on. The webhook must not log the signed URLs" },
     { "cluster.list_subscribers", is_absent, NULL, "now off. To let subscribers list each other, set on" },
     { "cluster.recreate_chats", is_absent, NULL, "now on. To keep a deleted chat's ID unusable, set off" },

@@ -106,6 +106,14 @@ test('a bucket has notes about CORS, and about deletions that begin with the upg
   assert.doesNotMatch(notes('s3_clean = 1'), /s3:DeleteObject|had no effect/);
 });
 
+test('a previous token key with a name of its own is no leftover', (t) => {
+  writeFileSync(join(data, 'old.key'), 'cd'.repeat(32), { mode: 0o600 });
+  t.after(() => rmSync(join(data, 'old.key')));
+  const { status, noted } = check({ edge: ['token_previous_key_file = old.key'] });
+  assert.equal(status, 0);
+  assert.ok(!noted.includes('edge.token_previous_key_file'));
+});
+
 test("the check reports every setting of the changelog's table", (t) => {
   const leftover = join(data, 'token.previous.key');
   assert.ok(!check().noted.includes('edge.token_previous_key_file'));
