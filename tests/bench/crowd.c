@@ -12,6 +12,7 @@
 #include "edge/session/core_state.h"
 #include "mesh/base/alloc.h"
 #include "mesh/base/rand.h"
+#include "mesh/version.h"
 #include "router/presence/watch_permits.h"
 #include "router/state/state.h"
 
@@ -281,6 +282,7 @@ static void give_ring(crowd *c)
         }
     }
     ring.epoch = 1;
+    ring.level = STORE_GROUP_LEVEL;
     ring.routers = list;
     MESH_MSG(msg, RING, ring, &ring);
     mesh_peer store = (mesh_peer)(c->n_nodes - 1);
