@@ -225,8 +225,10 @@ static void note_chat_edit(const note *n, const Mesh__Msg *msg)
 
 static void note_chat_delete(const note *n, const Mesh__Msg *msg)
 {
+    const Mesh__ChatDelete *request = msg->chat_delete;
     if (has_chat(n)) {
-        put_chat_request(n, "chat.delete", json_pack("{so*}", "forget", flag(msg->chat_delete->forget)));
+        put_chat_request(n, "chat.delete",
+                         json_pack("{so* so*}", "forget", flag(request->forget), "erase", flag(request->erase)));
     }
 }
 

@@ -104,5 +104,7 @@ const mesh_level_rule mesh_level_table[] = {
     { &mesh__marks__descriptor, "converted_ms", STORE_GROUP_LEVEL_V2, "forget", 0 },
     { &mesh__chat_state__descriptor, "ended", 0, "forget", 0 },
     { &mesh__chat_state__descriptor, "converted_ms", 0, "forget", 0 },
+    { &mesh__chat_delete__descriptor, "erase", STORE_GROUP_LEVEL_V2, "erase_chats", 0 },
+    { &mesh__directory_scan__descriptor, "include_erasable", 0, "erase_chats", 0 },
     { 0 },
 };

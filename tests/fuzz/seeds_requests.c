@@ -150,7 +150,7 @@ static const request scenarios[] = {
     { BACKEND, "chat.leave", "'as':'bob','chat':'g','client_msg_id':'v'" },
     { BACKEND, "chat.clear", "'as':'bob','chat':'g','seq':9" },
     { USER, "chat.clear", "'chat':'unknown','seq':1" },
-    { BACKEND, "chat.delete", "'chat':'g','client_msg_id':'w','forget':true" },
+    { BACKEND, "chat.delete", "'chat':'g','client_msg_id':'w','forget':true,'erase':true" },
     { 0 },
     { USER, "send", "'chat':'g','client_msg_id':'p','body':'poll','poll':{'options':2,'until_ms':4102444800000}" },
     { USER, "message.react", "'chat':'g','client_msg_id':'a','seq':4,'reaction':'1\\u20e3'" },

@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { Backend } from '../../web/client/server/index.js';
 import { startServer } from '../lib/server.mjs';
 
 let server, backend;
@@ -113,22 +114,43 @@ test("an erased user's pending versions are reported as a gap", async () => {
   );
 });
 
-test("a tenant's erasure deletes what a key has posted as a non-member, also in a deleted chat", async () => {
-  const key = server.command('key', 'make', 'backend', '--rights', 'send,admin');
+test('erasing the pending versions of a chat needs the permission `erase`', async () => {
+  const key = server.command('key', 'make', 'manager', '--rights', 'manage,admin');
   await server.restart();
-  const chats = [await beginOutage('bob'), await beginOutage('bob')];
-  for (const chat of chats) {
-    const { frame } = await server.call(key, 'send', { chat, body: 'canary', client_msg_id: randomUUID() });
-    assert.equal(frame.type, 'ack');
+  const chat = await beginOutage('bob');
+  await call('ann', 'send', { chat, body: 'kept' });
+  for (const credential of [server.token('ann'), key]) {
+    const { frame } = await server.call(credential, 'chat.delete', { chat, client_msg_id: 'd', erase: true });
+    assert.match(frame.message, /the `erase` permission/);
   }
-  await call('ann', 'chat.delete', { chat: chats[0] });
-  server.command('tenant', 'erase', 'default', '--yes');
-  isDown = false;
-  await server.restart();
-  for (const chat of chats) {
-    const received = () => calls.filter((one) => one.chat === chat).flatMap(({ events }) => events);
-    await server.until('the backend has the deletion', () => received().some((event) => event.chat_deleted));
-    assert.equal(received()[0].type, 'gap');
-    assert.doesNotMatch(JSON.stringify(received()), /canary/);
-  }
+  assert.equal((await readJournal(chat))[0].body, 'kept');
 });
+
+const ERASURES = {
+  command: () => server.command('tenant', 'erase', 'default', '--yes'),
+  SDK: (sdk) => sdk.eraseTenant('default', { confirm: true }),
+};
+
+for (const [method, erase] of Object.entries(ERASURES))
+  test(`a tenant's erasure by the ${method} deletes a non-member's versions, also in a deleted chat`, async () => {
+    const key = server.command('key', 'make', method.toLowerCase(), '--rights', 'read,send,manage,erase,admin,as');
+    await server.restart();
+    const sdk = new Backend({ url: `http://127.0.0.1:${server.port}`, key });
+    isDown = true;
+    const chats = [];
+    for (const name of ['Deleted', 'Open']) {
+      const { chat } = await sdk.call('chat.create', { as: `${method}-owner`, name });
+      await sdk.call('send', { chat, body: 'canary' });
+      chats.push(chat);
+    }
+    await sdk.call('chat.delete', { chat: chats[0] });
+    await erase(sdk);
+    isDown = false;
+    await server.restart();
+    for (const chat of chats) {
+      const received = () => calls.filter((one) => one.chat === chat).flatMap(({ events }) => events);
+      await server.until('the backend has the deletion', () => received().some((event) => event.chat_deleted));
+      assert.equal(received()[0].type, 'gap');
+      assert.doesNotMatch(JSON.stringify(received()), /canary/);
+    }
+  });

@@ -33,7 +33,7 @@ const LISTED = {
     sample: ({ direct }) => ({ as: 'ann', chat: direct, encrypted: 'on' }),
   },
   'chat.uninvite': { fields: 'invite_id', sample: ({ invite_id }) => ({ chat, invite_id }) },
-  'chat.delete': { fields: 'forget', sample: () => ({ chat, forget: true }) },
+  'chat.delete': { fields: 'forget erase', sample: () => ({ chat, forget: true, erase: true }) },
   block: { fields: 'user off', sample: () => ({ as: 'ann', user: 'eve' }) },
   'keys.set': {
     fields: 'previous identity sealed put remove drained drained_device clear_backup',

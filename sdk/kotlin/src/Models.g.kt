@@ -4138,10 +4138,12 @@ class ChatDeleteRequest(json: Json) : Request<Sent>("chat.delete", json) {
         chat: String? = null,
         clientMsgId: String? = null,
         forget: Boolean? = null,
+        erase: Boolean? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("client_msg_id", clientMsgId),
         Field("forget", forget),
+        Field("erase", erase),
     ))
     override val hasIdempotencyKey get() = true
     override fun readResponse(frame: Json) = Sent(frame)
@@ -4152,6 +4154,11 @@ class ChatDeleteRequest(json: Json) : Request<Sent>("chat.delete", json) {
      * lists the feature "forget".
      */
     val forget: Boolean get() = json.bool("forget")
+    /**
+     * Also deletes the chat's pending webhook versions, even if it is already deleted. Needs the `erase`
+     * permission. Available if `key_features` in `pong` lists "erase_chats".
+     */
+    val erase: Boolean get() = json.bool("erase")
 }
 
 /**
@@ -5932,10 +5939,12 @@ class ChatListRequest(json: Json) : Request<ChatPage>("chat.list", json) {
         after: String? = null,
         limit: Long? = null,
         kind: KindFilter? = null,
+        includeErasable: Boolean? = null,
     ) : this(jsonOf(
         Field("after", after),
         Field("limit", limit),
         Field("kind", kind),
+        Field("include_erasable", includeErasable),
     ))
     override fun readResponse(frame: Json) = ChatPage(frame)
     /** `next` of the previous page */
@@ -5944,6 +5953,8 @@ class ChatListRequest(json: Json) : Request<ChatPage>("chat.list", json) {
     val limit: Long get() = json.long("limit")
     /** only chats of this kind */
     val kind: KindFilter get() = json.choice("kind", KindFilter.entries)
+    /** without `kind`: also lists the deleted chats that have pending webhook versions */
+    val includeErasable: Boolean get() = json.bool("include_erasable")
 }
 
 /** Counts the tenant's users and chats. The response is `tenant.usage`. Add up the counts of all pages. */

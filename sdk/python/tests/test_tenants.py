@@ -128,3 +128,13 @@ def test_a_server_that_cannot_suspend_still_erases(site, connect, request):
     proxy = Proxy(forward, forward, {"type": "error", "name": "invalid"}, forward)
     connect(proxy, url=site.url, key=site.family).erase_tenant(f"org-old-{request.node.callspec.id}", confirm=True)
     assert [sent.url.path for sent in proxy.requests].count("/v1/tenant.suspend") == 1
+
+
+@pytest.mark.parametrize("features", [[], ["erase_chats"]])
+def test_an_erasure_covers_webhook_versions_if_the_server_has_them(connect, features):
+    pong = {"type": "pong", "key_tenant": "org-1", "key_user": "app", "key_features": features}
+    proxy = Proxy(pong, pong, {}, {"chats": [{"chat": "g1"}]}, {})
+    connect(proxy).erase_tenant("org-1", confirm=True)
+    listing, deletion = proxy.bodies[3:5]
+    assert deletion["chat"] == "g1"
+    assert listing.get("include_erasable") == deletion.get("erase") == (True if features else None)

@@ -133,9 +133,9 @@ static void close_chat(store_fsm *fsm, store_chat *chat)
     fsm->entry.needs_purge = true;
 }
 
-static void erase_webhook_copies(store_fsm *fsm, const store_chat *chat)
+static void erase_webhook_copies(store_fsm *fsm, const store_chat *chat, const Mesh__ChatDelete *request)
 {
-    if (store_tenant_rows_is_erasing(fsm, chat->id)) {
+    if (request->erase || store_tenant_rows_is_erasing(fsm, chat->id)) {
         (void)store_webhook_versions_erase(fsm, chat, NULL, false);
     }
 }
@@ -150,7 +150,7 @@ static void respond_deleted(store_fsm *fsm, store_chat *chat, const Mesh__ChatDe
         store_entry_respond_missing(fsm, err, chat->id, chat->head_seq, answer);
     } else if (strcmp(last->sender, request->user) == 0 || store_admin_allows(fsm, chat->id, request->user)) {
         remember(fsm, chat, request);
-        erase_webhook_copies(fsm, chat);
+        erase_webhook_copies(fsm, chat, request);
         if (request->forget) {
             store_former_notices_deleted(fsm, chat, true);
         }
@@ -196,7 +196,7 @@ void store_delete_chat_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     }
     remember(fsm, chat, request);
     close_chat(fsm, chat);
-    erase_webhook_copies(fsm, chat);
+    erase_webhook_copies(fsm, chat, request);
     store_erase_names_schedule_chat(fsm, chat->id, entry->seq);
     queue_first_step(fsm, chat);
     store_former_notices_deleted(fsm, chat, request->forget);

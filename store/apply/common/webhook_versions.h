@@ -14,9 +14,10 @@
  * message has changed or is gone. A missing row does not say whether it was a version, so the webhook's cursor
  * (store/apply/common/webhook_queue.h) has a range of seqs that includes all versions without a copy.
  *
- * A user's erasure does not visit the chats in which that user has posted as a non-member. While a tenant is being
- * erased, a request to delete a chat therefore deletes all its copies, and the list of the tenant's chats includes the
- * deleted chats that still have some.
+ * A user's erasure does not visit the chats in which that user has posted as a non-member. A tenant's erasure
+ * therefore deletes each chat with `erase`, which deletes all its copies. It lists the chats with `include_erasable`,
+ * which adds the deleted chats that still have some. A shard implies both fields while its tenant table says that the
+ * tenant is being erased, which covers the requests of other callers.
  *
  * All functions may set fsm->error. */
 #ifndef STORE_WEBHOOK_VERSIONS_H

@@ -320,7 +320,7 @@ static bool has_room(const scanner *s)
 static bool may_list_deleted(const scanner *s, const char *id)
 {
     return s->scan->target == MESH__SCAN_TARGET__SCAN_CHATS && s->scan->kind == MESH__KIND_FILTER__KIND_ANY &&
-           s->scan->usage == NULL && store_tenant_rows_is_erasing(s->fsm, id);
+           s->scan->usage == NULL && (s->scan->include_erasable || store_tenant_rows_is_erasing(s->fsm, id));
 }
 
 /* Processes the tenant's remaining users or chats in the current slot, while the step has room. */

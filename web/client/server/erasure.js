@@ -74,14 +74,14 @@ function requesterOf(backend, signal) {
 
 /** @param {string} name @param {Requester} requester @param {Options['onProgress']} onProgress */
 async function runSuspended(name, requester, onProgress) {
-  const { keyUser } = await requester.ask('ping', {});
+  const pong = await requester.ask('ping', {});
   let suspends = true; // also while the result is unknown
   try {
     await requester.ask('tenant.suspend', { erasing: true }).catch((error) => {
       if (!CANNOT_SUSPEND.includes(error?.name)) throw error;
       suspends = false;
     });
-    const counts = await runRounds(name, keyUser, requester, onProgress);
+    const counts = await runRounds(name, pong, requester, onProgress);
     if (suspends) await requester.ask('tenant.suspend', { erasing: true, off: true });
     return counts;
   } catch (error) {
@@ -93,11 +93,12 @@ async function runSuspended(name, requester, onProgress) {
   }
 }
 
-/** @param {string} name @param {string} keyUser @param {Requester} requester @param {Options['onProgress']} onProgress */
-async function runRounds(name, keyUser, { ask, pause }, onProgress) {
+/** @param {string} name @param {Fields} pong @param {Requester} requester @param {Options['onProgress']} onProgress */
+async function runRounds(name, { keyUser, keyFeatures }, { ask, pause }, onProgress) {
+  const erase = keyFeatures?.includes('erase_chats'); // otherwise no chat has pending webhook versions
   /** @type {Record<string, (items: Fields[]) => Promise<void>>} */
   const remove = {
-    chats: (chats) => all(chats.map(({ chat }) => ask('chat.delete', { chat }))),
+    chats: (chats) => all(chats.map(({ chat }) => ask('chat.delete', { chat, ...(erase && { erase }) }))),
     reports: (reports) => all(reports.map(({ chat, seq }) => ask('report.resolve', { chat, seq }))),
     async users(users) {
       await all(users.map(({ user }) => ask('user.erase', { user })));
@@ -108,11 +109,12 @@ async function runRounds(name, keyUser, { ask, pause }, onProgress) {
   const counts = { chats: 0, reports: 0, users: 0 };
   for (let round = 0; round < ROUNDS_MAX; round++) {
     let isEmpty = true;
+    /** @type {Record<string, Fields>} */
+    const filters = { chats: erase && { includeErasable: true }, users: round === 0 ? { includeErased: true } : {} };
     for (const [kind, list] of KINDS) {
-      const filter = kind === 'users' && round === 0 ? { includeErased: true } : {};
       let after;
       do {
-        const page = await ask(list, { ...filter, after, limit: PAGE_ITEMS });
+        const page = await ask(list, { ...filters[kind], after, limit: PAGE_ITEMS });
         after = page.next;
         // These requests can register the key's own user again.
         const items = (page[kind] ?? []).filter((/** @type {Fields} */ { user }) => round === 0 || user !== keyUser);

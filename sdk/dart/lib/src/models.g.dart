@@ -3541,8 +3541,8 @@ final class ChatGetRequest extends Request<ChatSummary> {
 /// Deletes a chat and its messages for everyone. Only the owner or an admin key may do so. The tenant's policy
 /// recreate_chats decides whether the same chat ID, or the same two users, can start again.
 final class ChatDeleteRequest extends Request<Sent> {
-  ChatDeleteRequest({String? chat, String? clientMsgId, bool? forget})
-    : super(writeFields({'chat': chat, 'client_msg_id': clientMsgId, 'forget': forget}));
+  ChatDeleteRequest({String? chat, String? clientMsgId, bool? forget, bool? erase})
+    : super(writeFields({'chat': chat, 'client_msg_id': clientMsgId, 'forget': forget, 'erase': erase}));
   const ChatDeleteRequest.fromJson(super.json);
   @override String get type => 'chat.delete';
   @override bool get hasIdempotencyKey => true;
@@ -3552,6 +3552,9 @@ final class ChatDeleteRequest extends Request<Sent> {
   /// Also removes the chat from its members' chat lists, even if it is already deleted. Available if `welcome` lists
   /// the feature "forget".
   bool get forget => json['forget'] as bool? ?? false;
+  /// Also deletes the chat's pending webhook versions, even if it is already deleted. Needs the `erase` permission.
+  /// Available if `key_features` in `pong` lists "erase_chats".
+  bool get erase => json['erase'] as bool? ?? false;
 }
 
 /// Removes a chat's entries up to seq from this user's view, on all devices. The server keeps them for the other
@@ -5013,8 +5016,8 @@ final class UserListRequest extends Request<UserPage> {
 
 /// Lists the tenant's chats, in a stable but unspecified order. The response is `chat.list`.
 final class ChatListRequest extends Request<ChatPage> {
-  ChatListRequest({String? after, int? limit, KindFilter? kind})
-    : super(writeFields({'after': after, 'limit': limit, 'kind': kind}));
+  ChatListRequest({String? after, int? limit, KindFilter? kind, bool? includeErasable})
+    : super(writeFields({'after': after, 'limit': limit, 'kind': kind, 'include_erasable': includeErasable}));
   const ChatListRequest.fromJson(super.json);
   @override String get type => 'chat.list';
   @override ChatPage readResponse(Json frame) => ChatPage.fromJson(frame);
@@ -5024,6 +5027,8 @@ final class ChatListRequest extends Request<ChatPage> {
   int get limit => json['limit'] as int? ?? 0;
   /// only chats of this kind
   KindFilter get kind => readEnum(json['kind'], KindFilter.values);
+  /// without `kind`: also lists the deleted chats that have pending webhook versions
+  bool get includeErasable => json['include_erasable'] as bool? ?? false;
 }
 
 /// Counts the tenant's users and chats. The response is `tenant.usage`. Add up the counts of all pages.

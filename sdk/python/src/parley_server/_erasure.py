@@ -49,9 +49,9 @@ async def _ask(transport: Transport, type: str, fields: Fields) -> Fields:
             await transport.io.sleep(error.after_ms / 1000 + _POLL_S)
 
 
-async def _remove(transport: Transport, kind: _Kind, items: list[Fields]) -> None:
+async def _remove(transport: Transport, kind: _Kind, items: list[Fields], options: Fields) -> None:
     _, type, names = _KINDS[kind]
-    await transport.io.each(lambda item: _ask(transport, type, {name: item[name] for name in names}), items)
+    await transport.io.each(lambda item: _ask(transport, type, {name: item[name] for name in names} | options), items)
     if kind == "users":
         for item in items:
             while not (await _ask(transport, "user.erased", {"user": item["user"]})).get("done"):
@@ -82,11 +82,11 @@ def _explain_suspension(transport: Transport, error: BaseException) -> None:
 async def erase_tenant(transport: Transport, confirm: bool, on_progress: OnProgress | None) -> EraseTenantProgress:
     if confirm is not True:
         raise ValueError(f"confirm: must be True, because erasing {transport.tenant} cannot be undone")
-    key_user = (await _ask(transport, "ping", {}))["key_user"]
+    pong = await _ask(transport, "ping", {})
     suspends = True  # also while the result is unknown
     try:
         suspends = await _suspend(transport)
-        counts = await _run_rounds(transport, key_user, on_progress)
+        counts = await _run_rounds(transport, pong, on_progress)
         if suspends:
             await _ask(transport, "tenant.suspend", {"erasing": True, "off": True})
     except BaseException as error:
@@ -96,18 +96,23 @@ async def erase_tenant(transport: Transport, confirm: bool, on_progress: OnProgr
     return counts
 
 
-async def _run_rounds(transport: Transport, key_user: str, on_progress: OnProgress | None) -> EraseTenantProgress:
+async def _run_rounds(transport: Transport, pong: Fields, on_progress: OnProgress | None) -> EraseTenantProgress:
+    key_user = pong["key_user"]
+    erases_chats = "erase_chats" in pong.get("key_features", ())  # otherwise no chat has pending webhook versions
     counts = EraseTenantProgress(chats=0, reports=0, users=0)
     for round in range(_ROUNDS_MAX):
         before = counts.copy()
         for kind, (type, _, _) in _KINDS.items():
             fields: Fields = {"include_erased": True} if kind == "users" and round == 0 else {}
+            options: Fields = {}
+            if kind == "chats" and erases_chats:
+                fields, options = {"include_erasable": True}, {"erase": True}
             after = ""
             while True:
                 page = await _ask(transport, type, fields | {"after": after, "limit": _PAGE_ITEMS})
                 # These requests can register the key's own user again.
                 if items := [item for item in page.get(kind, ()) if round == 0 or item.get("user") != key_user]:
-                    await _remove(transport, kind, items)
+                    await _remove(transport, kind, items, options)
                     counts[kind] += len(items)
                     if on_progress:
                         on_progress(counts.copy())

@@ -612,6 +612,8 @@ class ChatDeleteArguments(TypedDict, total=False):
     """Idempotency key chosen by the client; retry the request with the same value."""
     forget: bool | None
     """Also removes the chat from its members' chat lists, even if it is already deleted. Available if `welcome` lists the feature \"forget\"."""
+    erase: bool | None
+    """Also deletes the chat's pending webhook versions, even if it is already deleted. Needs the `erase` permission. Available if `key_features` in `pong` lists \"erase_chats\"."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -1187,6 +1189,8 @@ class ChatListArguments(TypedDict, total=False):
     """1..100, default 50."""
     kind: Literal["any", "group", "direct", "channel"] | None
     """Only chats of this kind."""
+    include_erasable: bool | None
+    """Without `kind`: also lists the deleted chats that have pending webhook versions."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None

@@ -65,15 +65,21 @@ static void delete_message(harness *r, const char *user, uint64_t seq)
     ASSERT_KIND(change_do(r, user, GROUP, MESH__CHANGE_OP__CHANGE_DELETE, seq), SENT);
 }
 
-static void delete_group(harness *r)
+static void delete_group_with(harness *r, bool erase)
 {
     Mesh__ChatDelete request = MESH__CHAT_DELETE__INIT;
     MESH_MSG(msg, CHAT_DELETE, chat_delete, &request);
     request.user = fixture_qualify(r, "ann");
     request.client_msg_id = fixture_id(r);
+    request.erase = erase;
     msg.key = request.chat = fixture_qualify(r, "g1");
     ASSERT_KIND(fixture_call(r, &msg), SENT);
     delivery_relay_for(r, &(relay){ 0 }, 2000);
+}
+
+static void delete_group(harness *r)
+{
+    delete_group_with(r, false);
 }
 
 static void erase_user(harness *r, const char *user)
@@ -383,7 +389,7 @@ static void suspend_tenant(harness *r, bool erasing)
     ASSERT_KIND(fixture_call(r, &msg), TENANT_ROW);
 }
 
-static size_t count_listed_chats(harness *r)
+static size_t count_listed_chats(harness *r, bool include_erasable)
 {
     Mesh__DirectoryScan scan = MESH__DIRECTORY_SCAN__INIT;
     MESH_MSG(msg, DIRECTORY_SCAN, directory_scan, &scan);
@@ -391,6 +397,7 @@ static size_t count_listed_chats(harness *r)
     scan.tenant = "default/";
     scan.target = MESH__SCAN_TARGET__SCAN_CHATS;
     scan.limit = 10;
+    scan.include_erasable = include_erasable;
     mesh_id_in_slot(r->core->fsm->hash_key, scan.tenant, 0, &key);
     msg.key = key.s;
     const Mesh__Msg *answer = fixture_call(r, &msg);
@@ -400,7 +407,7 @@ static size_t count_listed_chats(harness *r)
 }
 
 /* No user is erased here, because that would not reach the chat of a non-member's post. */
-TEST(tenant_erasure_lists_and_deletes_each_chat_that_has_copies)
+static void check_tenant_erasure(bool uses_fields)
 {
     for (unsigned was_deleted = 0; was_deleted < 2; was_deleted++) {
         harness *r = with_group("versions");
@@ -410,17 +417,27 @@ TEST(tenant_erasure_lists_and_deletes_each_chat_that_has_copies)
         suspend_tenant(r, false);
         if (was_deleted) {
             delete_group(r);
-            assert_int_equal(count_listed_chats(r), 0);
+            assert_int_equal(count_listed_chats(r, false), 0);
             assert_int_equal(change_count_rows_with(r, "canary"), 2);
         }
-        suspend_tenant(r, true);
-        assert_int_equal(count_listed_chats(r), 1);
-        delete_group(r);
+        suspend_tenant(r, !uses_fields);
+        assert_int_equal(count_listed_chats(r, uses_fields), 1);
+        delete_group_with(r, uses_fields);
         assert_int_equal(change_count_rows_with(r, "canary"), 0);
-        assert_int_equal(count_listed_chats(r), 0);
+        assert_int_equal(count_listed_chats(r, uses_fields), 0);
         assert_string_equal(read_journal(r), "gap2-4 4=-");
         fixture_destroy(r);
     }
+}
+
+TEST(tenant_erasure_lists_and_deletes_each_chat_that_has_copies)
+{
+    check_tenant_erasure(false);
+}
+
+TEST(tenant_erasure_deletes_the_copies_of_a_shard_that_does_not_know_of_it)
+{
+    check_tenant_erasure(true);
 }
 
 TEST(copies_that_a_salvage_drops_are_gaps)

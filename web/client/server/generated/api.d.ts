@@ -114,7 +114,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** Delete a chat and its messages for everyone. */
   'chat.delete': {
-    request: { chat: string; clientMsgId?: string; forget?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; forget?: boolean; erase?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Send a custom event to the viewers of a chat. It is not stored and may be lost. */
@@ -154,7 +154,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** List the tenant's chats, paginated: pass `next` of a page as `after`. */
   'chat.list': {
-    request: { after?: string; limit?: number; kind?: "any" | "group" | "direct" | "channel"; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { after?: string; limit?: number; kind?: "any" | "group" | "direct" | "channel"; includeErasable?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
     response: ChatPageData<M> & IgnoredData & { id?: number; type: "chat.list" };
   };
   /** Mute a chat until `until_ms`; 0 unmutes it. */

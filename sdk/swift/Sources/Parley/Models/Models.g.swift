@@ -4061,17 +4061,21 @@ public struct ChatDeleteRequest: ParleyRequest {
   public var hasIdempotencyKey: Bool { true }
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(chat: String? = nil, clientMsgId: String? = nil, forget: Bool? = nil) {
+  public init(chat: String? = nil, clientMsgId: String? = nil, forget: Bool? = nil, erase: Bool? = nil) {
     json = JSONObject()
     json.set("chat", chat)
     json.set("client_msg_id", clientMsgId)
     json.set("forget", forget)
+    json.set("erase", erase)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
   /// Also removes the chat from its members' chat lists, even if it is already deleted. Available if `welcome` lists
   /// the feature "forget".
   public var forget: Bool { json.get("forget", or: false) }
+  /// Also deletes the chat's pending webhook versions, even if it is already deleted. Needs the `erase` permission.
+  /// Available if `key_features` in `pong` lists "erase_chats".
+  public var erase: Bool { json.get("erase", or: false) }
 }
 
 /// Removes a chat's entries up to seq from this user's view, on all devices. The server keeps them for the other
@@ -5898,11 +5902,12 @@ public struct ChatListRequest: ParleyRequest {
   public var type: String { "chat.list" }
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(after: String? = nil, limit: Int? = nil, kind: KindFilter? = nil) {
+  public init(after: String? = nil, limit: Int? = nil, kind: KindFilter? = nil, includeErasable: Bool? = nil) {
     json = JSONObject()
     json.set("after", after)
     json.set("limit", limit)
     json.set("kind", kind)
+    json.set("include_erasable", includeErasable)
   }
   /// `next` of the previous page
   public var after: String { json.get("after", or: "") }
@@ -5910,6 +5915,8 @@ public struct ChatListRequest: ParleyRequest {
   public var limit: Int { json.get("limit", or: 0) }
   /// only chats of this kind
   public var kind: KindFilter { json.get("kind", or: .fallback) }
+  /// without `kind`: also lists the deleted chats that have pending webhook versions
+  public var includeErasable: Bool { json.get("include_erasable", or: false) }
 }
 
 /// Counts the tenant's users and chats. The response is `tenant.usage`. Add up the counts of all pages.
