@@ -15,6 +15,9 @@ const SAFE_VALUES = {
   'store.blocks_everywhere': 'on',
   'store.guests_inherit_last': 'on',
 };
+// The previous chart left this default too. Writing the new one would hide the note of `config check` about the
+// bucket's CORS rule, without which uploads fail after the upgrade.
+const UNWRITTEN = ['media.s3_write_once'];
 
 /** Renders the chart, and returns the path of its cluster.conf. */
 async function renderConfig(values, ...flags) {
@@ -32,7 +35,7 @@ for (const mode of ['single', 'cluster']) {
         const file = await renderConfig({ mode, keys: { existingSecret } }, ...flags);
         assert.deepEqual(changedSettings(file), []);
         await t.test('in the previous release', { skip }, () => {
-          assert.deepEqual(changedSettings(file, previous), []);
+          assert.deepEqual(changedSettings(file, previous), UNWRITTEN);
           const effective = printedSettings(previous, 'show', file);
           for (const [name, value] of Object.entries(SAFE_VALUES)) assert.equal(effective[name], value, name);
         });
