@@ -11,7 +11,7 @@ if [[ $# -lt 2 || $1 != /* ]]; then
 fi
 dir=$1 target=aarch64-linux-gnu
 sysroot=$dir/sysroot tools=$dir/tools
-gcc_version=$(gcc -dumpversion)
+gcc_version=$(/usr/bin/gcc -dumpversion) # Debian has a cross compiler for its own gcc, which need not be first in PATH
 
 # Unpacks the packages, and those of their dependencies that the dpkg status file lacks.
 unpack() { # TO ARCHITECTURE STATUS PACKAGE…
