@@ -24,10 +24,10 @@ const backup = { enabled: true, existingClaim: 'backups', keep: 1 };
 const upgradeCheck = { enabled: true };
 const backend = tempDir('backend'); // has the token key
 
-async function install(t, name, values, secrets) {
+async function install(t, name, values, secrets, omitted) {
   const release = new Release(name, secrets);
   t.after(() => release.stop());
-  await release.apply(values);
+  await release.apply(values, omitted);
   writeFileSync(
     join(backend, 'token.key'),
     release.secrets.find(({ data }) => data['token.key']).data['token.key'],
@@ -306,17 +306,14 @@ for (const mode of ['single', 'cluster']) {
   const data = Object.fromEntries(
     ['hash.key', 'token.key', 'node.seed'].map((name) => [name, btoa('3'.repeat(name === 'hash.key' ? 32 : 64))]),
   );
-  const installAt = (t, name, tag) =>
-    install(t, `parley-${name}-${mode}`, { ...values, image: { tag } }, [
-      { kind: 'Secret', metadata: { name: 'keys' }, data },
-    ]);
+  const secrets = [{ kind: 'Secret', metadata: { name: 'keys' }, data }];
+  const installAt = (t, name, tag, omitted) =>
+    install(t, `parley-${name}-${mode}`, { ...values, image: { tag } }, secrets, omitted);
 
   test(`the upgrade check passes the previous release in the mode ${mode}`, async (t) => {
-    const release = await installAt(t, 'previous', previousCommit());
+    // The previous chart lacks this setting, for which changed_defaults.c has a note.
+    const release = await installAt(t, 'previous', previousCommit(), ['reactions']);
     const { chat } = await request(release, 'send', { to: 'bob', body: 'kept', client_msg_id: 'first' });
-    // The previous chart lacks this line, for which changed_defaults.c has a note.
-    const running = release.find('ConfigMap', release.name).data;
-    running['cluster.conf'] = running['cluster.conf'].replace(/^ +reactions = .*\n/m, '');
     await release.apply(values);
     assert.match(release.checkLog, /edge.reactions: now emoji.*passed: (all nodes are up|the data has level)/s);
     assert.equal((await request(release, 'history', { chat })).messages.at(-1).body, 'kept');
@@ -324,7 +321,7 @@ for (const mode of ['single', 'cluster']) {
   });
 
   test(`the upgrade check refuses release 1.4.0 in the mode ${mode}`, async (t) => {
-    const release = await installAt(t, 'older', '5ab93400');
+    const release = await installAt(t, 'older', '5ab93400', ['blocks_everywhere', 'moderation_urls']);
     const pods = [...release.pods.values()];
     await assert.rejects(
       release.apply(values),
