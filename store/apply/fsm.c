@@ -201,7 +201,10 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_on_respo
             return MESH_UNSUPPORTED;
         }
         uint32_t level = store_message_type_level(msg);
-        fsm->level = level > fsm->level ? level : fsm->level;
+        if (level > fsm->level) {
+            fsm->entry.opening_raised_level |= msg->body_case == MESH__MSG__BODY_OUTBOX_DONE && fsm->era != 0;
+            fsm->level = level;
+        }
         fsm->at = at + more;
         more += store_message_type_extra_count(msg);
         uint64_t work = store_fsm_work(fsm);

@@ -158,23 +158,24 @@ export async function assertLevel(site, expected) {
   assert.deepEqual([...new Set(levels)], [expected]);
 }
 
-// Asserts that each shard has warned once that its data rose from this level to the minimum, or that none has if the
+// Asserts that each store has warned once that its data rose from this level to the minimum, or that none has if the
 // data was not below the minimum. A Server's log begins at its last start.
 export async function assertUpgradeLogged(site, from) {
   const to = numbers().level_min;
-  const expected = from < to ? shardsOf(site).map((shard) => `warn shard=${shard} from=${from} to=${to}`) : [];
-  const read = () => {
-    const log = site.nodes ? storesOf(site).map((store) => site.log(store)) : [site.log];
-    const lines = log.join('').match(/.*event=data_upgraded .*/g) ?? [];
-    return lines.map((line) => line.replace(/.*level=(\w+) .*event=\w+ (shard=\S+ from=\S+ to=\S+).*/, '$1 $2')).sort();
-  };
-  await until(
-    'the upgrade is logged',
-    () => read().length >= expected.length,
-    undefined,
-    () => site.tails(),
-  );
-  assert.deepEqual(read(), expected);
+  for (const store of storesOf(site)) {
+    const expected = from < to ? [`warn shard=${site.nodes?.[store].shard ?? 0} from=${from} to=${to}`] : [];
+    const read = () => {
+      const lines = (site.nodes ? site.log(store) : site.log).match(/.*event=data_upgraded .*/g) ?? [];
+      return lines.map((line) => line.replace(/.*level=(\w+) .*event=\w+ (shard=\S+ from=\S+ to=\S+).*/, '$1 $2'));
+    };
+    await until(
+      `${store} logs the upgrade`,
+      () => read().length >= expected.length,
+      undefined,
+      () => site.tails(),
+    );
+    assert.deepEqual(read(), expected, store);
+  }
 }
 
 async function checkLevel11(t, site, { key, features }, when) {

@@ -157,6 +157,7 @@ typedef struct store_fsm_entry {
     bool needs_purge;                     /* this entry deletes or replaces text, which must be purged from disk */
     bool pass_scheduled; /* a channel has subscribers to notify; see store/apply/channel/notice_queue.h */
     bool ring_changed;
+    bool opening_raised_level; /* this is a leader's first entry, and it raised the level of existing data */
     bool notices_via_outbox, appends_via_outbox; /* see these fields of Msg */
     bool reports_changed;                        /* an abuse report was opened or closed */
     bool slots_changed;                          /* a slot started to leave, arrived, or had rows deleted */
