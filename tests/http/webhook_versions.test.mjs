@@ -128,11 +128,20 @@ test('erasing the pending versions of a chat needs the permission `erase`', asyn
 
 const ERASURES = {
   command: () => server.command('tenant', 'erase', 'default', '--yes'),
-  SDK: (sdk) => sdk.eraseTenant('default', { confirm: true }),
+  // The server rejects the suspension like this if its tenant table is full. The stores then see only the requests.
+  async SDK(sdk, t) {
+    const realFetch = globalThis.fetch;
+    const reject = t.mock.fn(async () => new Response('{"type":"error","name":"invalid"}'));
+    t.mock.method(globalThis, 'fetch', (url, init) =>
+      url.endsWith('/tenant.suspend') ? reject() : realFetch(url, init),
+    );
+    await sdk.eraseTenant('default', { confirm: true });
+    assert.equal(reject.mock.callCount(), 1);
+  },
 };
 
 for (const [method, erase] of Object.entries(ERASURES))
-  test(`a tenant's erasure by the ${method} deletes a non-member's versions, also in a deleted chat`, async () => {
+  test(`a tenant's erasure by the ${method} deletes a non-member's versions, also in a deleted chat`, async (t) => {
     const key = server.command('key', 'make', method.toLowerCase(), '--rights', 'read,send,manage,erase,admin,as');
     await server.restart();
     const sdk = new Backend({ url: `http://127.0.0.1:${server.port}`, key });
@@ -144,7 +153,7 @@ for (const [method, erase] of Object.entries(ERASURES))
       chats.push(chat);
     }
     await sdk.call('chat.delete', { chat: chats[0] });
-    await erase(sdk);
+    await erase(sdk, t);
     isDown = false;
     await server.restart();
     for (const chat of chats) {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { Backend } from '../../web/client/server/index.js';
 import { tempDir } from '../lib/cluster.mjs';
 import { Api, attempt, command } from '../lib/cold.mjs';
 import * as v12 from '../lib/level12.mjs';
@@ -228,6 +229,28 @@ test('the server reads the rows of level 14 from table files of format 2, and ke
   await server.stop();
   v14.assertTableFormat(store);
 });
+
+const ERASURES = {
+  command: (server) => server.command('tenant', 'erase', 'default', '--yes'),
+  SDK: (_server, sdk) => sdk.eraseTenant('default', { confirm: true }),
+};
+
+for (const [method, erase] of Object.entries(ERASURES)) {
+  test(`the ${method} erases a tenant before finalize`, async (t) => {
+    const data = tempDir('old-data');
+    const { settings } = unpack(setOf('0395aaea'), data);
+    const server = await startServer({ data, settings });
+    t.after(() => server.stop());
+    const key = server.command('key', 'make', 'eraser', '--rights', 'read,manage,erase,admin');
+    await server.restart();
+    const sdk = new Backend({ url: server.url, key });
+    const hasChats = async () => (await sdk.call('chat.list')).chats?.length > 0;
+    assert.ok(await hasChats());
+    await erase(server, sdk);
+    assert.ok(!(await hasChats()));
+    await assertLevel(server, LEVELS['0395aaea']);
+  });
+}
 
 test('the doctor notices the loss of an attachment that has no checksum', async (t) => {
   const data = tempDir('old-data');

@@ -118,6 +118,7 @@ test("the manual's commands restore an erased tenant", async (t) => {
   const at = Date.now();
   server.command('tenant', 'erase', 'org-17', '--yes');
   await until('the archive has the erasure', () => restores(`--at ${at}`, 'grep user.erase trial/undone.jsonl'), 90000);
+  assert.match(readFileSync(`${dir}/trial/undone.jsonl`, 'utf8'), /"chat\.delete".*"erase": ?true/);
   const trial = await startServer({ data: `${dir}/trial` });
   t.after(() => trial.stop());
   const script = ['set -e', ...commandsOf('Undoing a mistake', 'undo'), ...rest]

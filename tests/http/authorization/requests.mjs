@@ -270,6 +270,10 @@ export const rows = [
   row('message.delete', 'ack', at('own'), SEND, MEMBERS),
   row('chat.leave', 'ack', (f) => ({ chat: f.invitation }), MANAGE, MEMBERS),
   row('chat.delete', 'ack', (f) => ({ chat: f.emptyChat, forget: true }), MANAGE, MEMBERS, STAFF),
+  row('chat.delete with erase', 'ack', inChat({ erase: true }), MANAGE, MEMBERS, STAFF, BACKENDS, {
+    key: ['manage', 'erase'],
+    barrier: true,
+  }),
   row('refresh', 'done', (_f, sessionToken) => ({ token: sessionToken }), SESSION),
 
   // Requests without a credential
