@@ -35,8 +35,9 @@ struct store_reach {
     const mesh_ring *ring;
     size_t n_nodes, n_routers;
     uint32_t checksum;
-    router *of[MESH_NODES_MAX];   /* by peer; NULL for other roles */
-    size_t ranks[MESH_NODES_MAX]; /* by peer: mesh_regions_rank of a router */
+    router *of[MESH_NODES_MAX];        /* by peer; NULL for other roles */
+    size_t ranks[MESH_NODES_MAX];      /* by peer: mesh_regions_rank of a router */
+    mesh_ms counts_at[MESH_NODES_MAX]; /* by peer: when an edge that lacked most routers counts again */
     mesh_peer_set live, selected, standby;
     bool changed; /* a report has changed since `selected` was computed */
     mesh_ms tick_at;
@@ -232,14 +233,18 @@ static void serve_leaders(router_list *kept, const peer_list *leaders)
 
 /* A cut between an edge and a router takes one of them out of service. The router goes if it is no larger a share of
  * the routers than the affected edges are of the edges. In a large ring, that takes two edges that reach at least half
- * of the routers. */
-static void serve_most_edges(const store_reach *reach, router_list *kept, const peer_list *edges)
+ * of the routers. They must have done so for STORE_REACH_CUT_MS: the links of a partition heal one by one, and the
+ * last cuts are already old. */
+static void serve_most_edges(store_reach *reach, router_list *kept, const peer_list *edges, mesh_time now)
 {
     bool small = reach->n_routers <= STORE_REACH_SMALL_RING;
     peer_list credible = { .n = 0 };
     for (size_t i = 0; i < edges->n; i++) {
-        if (small || 2 * cuts_of_edge(edges->at[i], kept) <= kept->n) {
-            credible.at[credible.n++] = edges->at[i];
+        mesh_peer edge = edges->at[i];
+        if (!small && 2 * cuts_of_edge(edge, kept) > kept->n) {
+            reach->counts_at[edge] = now.mono + STORE_REACH_CUT_MS;
+        } else if (now.mono >= reach->counts_at[edge]) {
+            credible.at[credible.n++] = edge;
         }
     }
     for (size_t i = 0; i < kept->n; i++) {
@@ -375,7 +380,7 @@ static mesh_peer_set evaluate(store_reach *reach, bool tick, mesh_time now)
     }
     find_cuts(reach, &kept, tick, &edges, &leaders);
     serve_leaders(&kept, &leaders);
-    serve_most_edges(reach, &kept, &edges);
+    serve_most_edges(reach, &kept, &edges, now);
     serve_one_edge(&kept, &edges);
     mesh_peer_set usable = set_of(&kept);
     for (size_t i = 0; i < reach->n_nodes; i++) {

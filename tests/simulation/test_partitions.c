@@ -233,6 +233,58 @@ TEST(large_ring_leaves_out_a_router_that_several_edges_lack)
     scenario_end(&s);
 }
 
+/* Cuts or heals the links of the routers from `first` to `last` to the edges 4 and 5. */
+static void change_edge_links(sim *s, unsigned first, unsigned last, void (*change)(sim *, const char *, const char *))
+{
+    for (unsigned i = first; i <= last; i++) {
+        change(s, node("router", i).s, "edge4");
+        change(s, node("router", i).s, "edge5");
+    }
+}
+
+/* The routers 4 and 5 have no lease. The edges 4 and 5 lack two of the other three, and therefore do not count. */
+static sim *large_ring_with_partition(void)
+{
+    sim *s = sim_new((sim_conf){ .edges = 5, .routers = 5, .shards = 1, .replicas = 1, .seed = 3914 });
+    change_edge_links(s, 1, 2, sim_cut);
+    sim_cut(s, "router4", "store1");
+    sim_cut(s, "router5", "store1");
+    sim_run(s, RECOVERY_MS);
+    assert_int_equal(ring_size(s, 5), 3);
+    return s;
+}
+
+TEST(partition_whose_links_heal_one_by_one_removes_no_router)
+{
+    for (unsigned routers_first = 0; routers_first < 2; routers_first++) {
+        sim *s = large_ring_with_partition();
+        if (routers_first) {
+            sim_heal(s, "router4", "store1");
+            sim_heal(s, "router5", "store1");
+            WITHIN(s, RECOVERY_MS, sim_ring_has(s, "edge1", "router4") && sim_ring_has(s, "edge1", "router5"));
+        } else {
+            change_edge_links(s, 1, 1, sim_heal);
+            WITHIN(s, RECOVERY_MS, sim_linked(s, "router1", "edge4") && sim_linked(s, "router1", "edge5"));
+        }
+        assert_false(SIM_WAIT(s, 1000, ring_size(s, 3) < 3));
+        sim_heal_all(s);
+        assert_false(SIM_WAIT(s, RECOVERY_MS, ring_size(s, 3) < 3));
+        assert_int_equal(ring_size(s, 5), 5);
+        expect_edges(s, "yyyyy");
+        scenario_end(&s);
+    }
+}
+
+TEST(cut_that_remains_of_a_partition_removes_its_router)
+{
+    sim *s = large_ring_with_partition();
+    change_edge_links(s, 1, 1, sim_heal);
+    sim_run(s, RECOVERY_MS);
+    assert_false(sim_ring_has(s, "edge1", "router2"));
+    expect_edges(s, "yyyyy");
+    scenario_end(&s);
+}
+
 TEST(one_edge_stays_healthy_if_each_lacks_a_different_router)
 {
     sim *s = scenario_new(3, 8, 3912);
