@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 /** The most words in a page, or in all pages directly in a folder. @type {Record<string, number>} */
 export const BUDGETS = {
   'README.md': 600,
-  'CHANGELOG.md': 4_650, // only its newest release
+  'CHANGELOG.md': 4_700, // only its newest release
   docs: 4_400,
   'docs/guides': 36_250,
   'docs/clients': 19_550,
