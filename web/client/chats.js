@@ -556,6 +556,10 @@ export function toPublicChat(record, items, contacts) {
   const unread = role === 'none' ? 0 : Math.max(0, chat.count - chat.seen);
   const { clearedSeq = 0 } = own;
   const last = chat.last && chat.last.seq > clearedSeq ? chat.last : null;
+  // As in the server's summary, a removed avatar or metadata has no author.
+  const authors = { ...chat.authors };
+  if (!chat.picture) delete authors.pictureBy;
+  if (!chat.metadata) delete authors.metadataBy;
   return {
     id: chat.id,
     kind: chat.kind,
@@ -586,7 +590,7 @@ export function toPublicChat(record, items, contacts) {
     rules: { ...DEFAULT_RULES, ...chat.rules, ...(chat.encrypted && { encrypted: 'on' }) },
     picture: chat.picture,
     ...(chat.metadata && { metadata: chat.metadata }),
-    ...(chat.authors && { authors: chat.authors }),
+    ...(Object.keys(authors).length > 0 && { authors }),
     pinned: own.pinned ?? false,
     archived: own.archived ?? false,
     tags: own.tags ?? [],
