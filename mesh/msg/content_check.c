@@ -141,5 +141,5 @@ bool mesh_content_announces_encryption(const Mesh__Entry *entry)
 {
     return entry->chat_encrypted &&
            (entry->kind == MESH__ENTRY_KIND__ENTRY_CREATED || entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED ||
-            entry->kind == MESH__ENTRY_KIND__ENTRY_RULES);
+            entry->kind == MESH__ENTRY_KIND__ENTRY_RULES || entry->chat_deleted);
 }

@@ -120,7 +120,8 @@ bool mesh_content_poll_valid(const Mesh__Poll *poll);
 #define MESH_ENCRYPTED_GROUP_CEILING 500 /* how far a tenant can raise it */
 #define MESH_REPORT_TEXT_MAX 4000        /* code points of the decrypted text in a report */
 bool mesh_content_is_ciphertext(const Mesh__Entry *message);
-/* Returns true for the entries that show clients and webhooks that the chat is encrypted. */
+/* Returns true for the entries that show clients and webhooks that the chat is encrypted. The chat's deletion is one
+ * of them, because it can be the only entry that a device receives. */
 bool mesh_content_announces_encryption(const Mesh__Entry *entry);
 
 static inline bool mesh_content_is_imported(const Mesh__Entry *entry)

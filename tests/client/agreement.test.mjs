@@ -230,6 +230,20 @@ for (const kind of CLIENTS) {
     await whileConnected(offline, () => until('the membership ends', () => offline.chat(chat).role === 'none'));
   });
 
+  test(`${kind.name} client: devices agree on a removed avatar and metadata, and on a deleted encrypted group`, async (t) => {
+    const { connected, offline, peer, agree } = await directChat(t, 'lee', kind);
+    const { chat } = await peer.createGroup('group', [connected.user]);
+    await peer.setPicture(chat, await peer.upload({ chat }, Uint8Array.of(1), { contentType: 'image/png' }));
+    await peer.setMetadata(chat, { topic: 'lunch' });
+    await whileConnected(offline, () => agree({ connected, offline }));
+    await peer.setPicture(chat);
+    await peer.setMetadata(chat, {});
+    const { chat: deleted } = await peer.createGroup('group', [connected.user], { encrypted: true });
+    await peer.deleteChat(deleted);
+    await until('the deletion arrives', () => connected.chat(deleted)?.deleted);
+    await whileConnected(offline, () => agree({ connected, offline }));
+  });
+
   test(`${kind.name} client: after rejoining a direct chat, devices agree on the messages that they read as a former member`, async (t) => {
     const { connected, offline, peer, chat, seq, agree } = await directChat(t, 'gil', kind);
     await connected.send({ chat, body: 'reply', replyTo: seq });

@@ -823,7 +823,7 @@ export interface Message<M = Metadata> {
   apps?: string[];
   /** for the kind removed: the chat was deleted, so discard its messages */
   chatDeleted?: boolean;
-  /** for the kinds created, added and rules: the chat is end-to-end encrypted */
+  /** for created, added, rules and chat_deleted: the chat is end-to-end encrypted */
   chatEncrypted?: boolean;
   /** the message is never unread and repeats the previous `count`, so do not notify the user */
   silent?: boolean;

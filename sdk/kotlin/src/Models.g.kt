@@ -1710,7 +1710,7 @@ class Message(json: Json) : Model(json) {
     val apps: List<String> get() = json.list("apps")
     /** for the kind removed: the chat was deleted, so discard its messages */
     val chatDeleted: Boolean get() = json.bool("chat_deleted")
-    /** for the kinds created, added and rules: the chat is end-to-end encrypted */
+    /** for created, added, rules and chat_deleted: the chat is end-to-end encrypted */
     val chatEncrypted: Boolean get() = json.bool("chat_encrypted")
     /** the message is never unread and repeats the previous `count`, so do not notify the user */
     val silent: Boolean get() = json.bool("silent")

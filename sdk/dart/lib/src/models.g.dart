@@ -1471,7 +1471,7 @@ final class Message extends Model {
   List<String> get apps => readList(json['apps']);
   /// for the kind removed: the chat was deleted, so discard its messages
   bool get chatDeleted => json['chat_deleted'] as bool? ?? false;
-  /// for the kinds created, added and rules: the chat is end-to-end encrypted
+  /// for created, added, rules and chat_deleted: the chat is end-to-end encrypted
   bool get chatEncrypted => json['chat_encrypted'] as bool? ?? false;
   /// the message is never unread and repeats the previous `count`, so do not notify the user
   bool get silent => json['silent'] as bool? ?? false;

@@ -900,7 +900,7 @@ class Message(TypedDict, total=False):
     disappeared: bool
     """For the kind deleted: the message's timer caused the deletion; `sender` is its author."""
     chat_encrypted: bool
-    """For the kinds created, added and rules: the chat is end-to-end encrypted."""
+    """For created, added, rules and chat_deleted: the chat is end-to-end encrypted."""
     stream: Literal["none", "open", "finished", "stopped", "interrupted"]
     """For the kinds text and edited: the state of a streamed message."""
     pieces: int
@@ -3808,7 +3808,7 @@ class WebhookEvent(TypedDict, total=False):
     disappeared: bool
     """For the kind deleted: the message's timer caused the deletion; `sender` is its author."""
     chat_encrypted: bool
-    """For the kinds created, added and rules: the chat is end-to-end encrypted."""
+    """For created, added, rules and chat_deleted: the chat is end-to-end encrypted."""
     stream: Literal["none", "open", "finished", "stopped", "interrupted"]
     """For the kinds text and edited: the state of a streamed message."""
     pieces: int
@@ -3986,7 +3986,7 @@ class WebhookBefore(TypedDict, total=False):
     disappeared: bool
     """For the kind deleted: the message's timer caused the deletion; `sender` is its author."""
     chat_encrypted: bool
-    """For the kinds created, added and rules: the chat is end-to-end encrypted."""
+    """For created, added, rules and chat_deleted: the chat is end-to-end encrypted."""
     stream: Literal["none", "open", "finished", "stopped", "interrupted"]
     """For the kinds text and edited: the state of a streamed message."""
     pieces: int

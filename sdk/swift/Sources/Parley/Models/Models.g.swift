@@ -1678,7 +1678,7 @@ public struct Message: ParleyModel {
   public var apps: [String] { json.get("apps", or: []) }
   /// for the kind removed: the chat was deleted, so discard its messages
   public var chatDeleted: Bool { json.get("chat_deleted", or: false) }
-  /// for the kinds created, added and rules: the chat is end-to-end encrypted
+  /// for created, added, rules and chat_deleted: the chat is end-to-end encrypted
   public var chatEncrypted: Bool { json.get("chat_encrypted", or: false) }
   /// the message is never unread and repeats the previous `count`, so do not notify the user
   public var silent: Bool { json.get("silent", or: false) }
