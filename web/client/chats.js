@@ -343,17 +343,18 @@ function applyCount(chat, entry, me) {
 
 /**
  * Records who has set the details in an entry, before they are applied. Other kinds of entries only repeat them, so
- * their author is '' until the chat's summary arrives.
+ * the author of a detail that the device lacked is '' until the chat's summary arrives.
  * @param {ChatRecord} chat
  * @param {StoredMessage} entry
  */
 function applyAuthors(chat, { kind, sender, name, metadata, attachments, chatDeleted }) {
   const author = kind === 'created' || kind === 'renamed' ? sender : '';
+  const isRepeated = !author && JSON.stringify(metadata) === JSON.stringify(chat.metadata);
   const changed = {
     ...(name && name !== chat.name && { nameBy: author }),
     ...(name && kind === 'created' && { nameBy: sender }),
     ...(attachments && { pictureBy: author }),
-    ...(metadata && { metadataBy: author }),
+    ...(metadata && !isRepeated && { metadataBy: author }),
   };
   if (chatDeleted) chat.authors = undefined;
   else if (chat.kind === 'group' && Object.keys(changed).length > 0) chat.authors = { ...chat.authors, ...changed };
