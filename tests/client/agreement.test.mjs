@@ -230,11 +230,13 @@ for (const kind of CLIENTS) {
     await whileConnected(offline, () => until('the membership ends', () => offline.chat(chat).role === 'none'));
   });
 
-  test(`${kind.name} client: devices agree on a removed avatar and metadata, and on a deleted encrypted group`, async (t) => {
+  test(`${kind.name} client: devices agree on the authors of a group's details, and on a deleted encrypted group`, async (t) => {
     const { connected, offline, peer, agree } = await directChat(t, 'lee', kind);
     const { chat } = await peer.createGroup('group', [connected.user]);
     await peer.setPicture(chat, await peer.upload({ chat }, Uint8Array.of(1), { contentType: 'image/png' }));
     await peer.setMetadata(chat, { topic: 'lunch' });
+    await whileConnected(offline, () => agree({ connected, offline }));
+    await peer.addMembers(chat, ['another']); // this entry repeats the metadata
     await whileConnected(offline, () => agree({ connected, offline }));
     await peer.setPicture(chat);
     await peer.setMetadata(chat, {});

@@ -1,5 +1,6 @@
 // Seeded random operations of several users, through their clients and the backend API.
 import assert from 'node:assert/strict';
+import { NOT_CONVERTED } from '../../../web/client/conversions.js';
 import { composePoll, POLL_EMOJI } from '../../../web/client/view/polls.js';
 import { until } from '../../lib/cluster.mjs';
 import { randomFrom } from './world.mjs';
@@ -54,7 +55,8 @@ const LUNCH = composePoll({ question: 'Lunch?', options: ['Pizza', 'Sushi'] });
 const THREAD_WEIGHTS = { threadReply: 14, follow: 3, readThread: 3 };
 
 function expected(error) {
-  if (!EXPECTED_ERRORS.has(error.name)) throw error;
+  const isBehindFailedConversion = error.message === NOT_CONVERTED.message; // both were queued offline
+  if (!EXPECTED_ERRORS.has(error.name) && !isBehindFailedConversion) throw error;
   return { seq: error.name };
 }
 
