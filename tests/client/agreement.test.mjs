@@ -246,6 +246,19 @@ for (const kind of CLIENTS) {
     await whileConnected(offline, () => agree({ connected, offline }));
   });
 
+  test(`${kind.name} client: a join's response puts no ciphertext in the chat list`, async (t) => {
+    const { connected, offline, peer, agree } = await directChat(t, 'max', kind);
+    const chat = await createGroup(peer, connected);
+    await peer.send({ chat, body: 'a secret' });
+    const reconnect = await startOffline(offline);
+    const resume = stallInbox(offline);
+    const joined = offline.join({ chat });
+    reconnect();
+    assert.equal((await joined).role, 'member');
+    resume();
+    await whileConnected(offline, () => agree({ connected, offline }));
+  });
+
   test(`${kind.name} client: after rejoining a direct chat, devices agree on the messages that they read as a former member`, async (t) => {
     const { connected, offline, peer, chat, seq, agree } = await directChat(t, 'gil', kind);
     await connected.send({ chat, body: 'reply', replyTo: seq });

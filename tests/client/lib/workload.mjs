@@ -211,7 +211,7 @@ export class Workload {
       }),
     );
     this.log.push(`${to} forwards ${id} seqs=${seqs}, then ${how}`);
-    const lost = (error) => assert.fail(`${this.log.join('\n')}\n\na forward failed with ${error.name}`);
+    const lost = (error) => assert.fail(`a forward failed: ${error.name}: ${error.message}\n\n${this.log.join('\n')}`);
     return { results: Promise.all([...seqs.map((seq) => forward(device, seq).catch(lost)), remove().catch(expected)]) };
   }
 

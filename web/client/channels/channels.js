@@ -2,6 +2,7 @@
 // posts". The posts come from live `posts` events and `history` requests (feed.js). The counts and settings come from
 // `heads` requests (heads.js).
 import { applySummary, isDisplayed, newChat, toPublicChat, toPublicMessage } from '../chats.js';
+import { isCiphertext } from '../encrypted.js';
 import { isNoAccess, isOffline, ParleyError, report } from '../errors.js';
 import { applyRestriction, isSameRestriction } from '../restrictions.js';
 import { Awaited } from './awaited.js';
@@ -243,7 +244,7 @@ export class Channels {
   confirmed({ type, fields }, answer) {
     const { cache, refetch } = this.#context;
     const id = answer.chat ?? fields.chat;
-    if (type === 'chat.join' && answer.kind) return this.#applySummary(/** @type {Summary} */ (answer), answer.channel);
+    if (type === 'chat.join' && answer.kind) return this.#joined(/** @type {Summary} */ (answer));
     if (!cache.get(id)?.channel) return;
     if (type === 'message.react') return void refetch({ chat: id, seq: fields.seq });
     if (CHANGES_SUMMARY.test(type)) this.#heads.expire(id);
@@ -251,6 +252,15 @@ export class Channels {
     // The mutation stays pending until its entry is in the cached copy of the channel. A subscriber does not receive
     // that entry through the inbox, so fetch it from the channel's log.
     else if (answer.seq && readsLog(cache.get(id))) this.#background(this.sync(id));
+  }
+
+  /** @param {Summary} summary A mutation's response, which is not decrypted. */
+  #joined(summary) {
+    const { cache, listing } = this.#context;
+    const isLocked = summary.encrypted && summary.last && isCiphertext(summary.last);
+    if (!isLocked) return this.#applySummary(summary, Boolean(summary.channel));
+    this.#applySummary({ ...summary, last: cache.get(summary.chat)?.last ?? undefined }, true);
+    listing.complete(); // fetches and decrypts the last message
   }
 
   /** @param {Summary} summary @param {boolean} mayBeOvertaken True to confirm the summary with a `heads` request. */
