@@ -256,11 +256,10 @@ export class Channels {
 
   /** @param {Summary} summary A mutation's response, which is not decrypted. */
   #joined(summary) {
-    const { cache, listing } = this.#context;
     const isLocked = summary.encrypted && summary.last && isCiphertext(summary.last);
     if (!isLocked) return this.#applySummary(summary, Boolean(summary.channel));
-    this.#applySummary({ ...summary, last: cache.get(summary.chat)?.last ?? undefined }, true);
-    listing.complete(); // fetches and decrypts the last message
+    // The cached message stands in until `heads` has fetched and decrypted the last one.
+    this.#applySummary({ ...summary, last: this.#context.cache.get(summary.chat)?.last ?? undefined }, true);
   }
 
   /** @param {Summary} summary @param {boolean} mayBeOvertaken True to confirm the summary with a `heads` request. */
