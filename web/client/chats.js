@@ -351,8 +351,7 @@ function applyAuthors(chat, { kind, sender, name, metadata, attachments, chatDel
   const author = kind === 'created' || kind === 'renamed' ? sender : '';
   const isRepeated = !author && JSON.stringify(metadata) === JSON.stringify(chat.metadata);
   const changed = {
-    ...(name && name !== chat.name && { nameBy: author }),
-    ...(name && kind === 'created' && { nameBy: sender }),
+    ...(name && (name !== chat.name || kind === 'created') && { nameBy: author }),
     ...(attachments && { pictureBy: author }),
     ...(metadata && !isRepeated && { metadataBy: author }),
   };

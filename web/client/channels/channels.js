@@ -2,7 +2,6 @@
 // posts". The posts come from live `posts` events and `history` requests (feed.js). The counts and settings come from
 // `heads` requests (heads.js).
 import { applySummary, isDisplayed, newChat, toPublicChat, toPublicMessage } from '../chats.js';
-import { isCiphertext } from '../encrypted.js';
 import { isNoAccess, isOffline, ParleyError, report } from '../errors.js';
 import { applyRestriction, isSameRestriction } from '../restrictions.js';
 import { Awaited } from './awaited.js';
@@ -244,7 +243,11 @@ export class Channels {
   confirmed({ type, fields }, answer) {
     const { cache, refetch } = this.#context;
     const id = answer.chat ?? fields.chat;
-    if (type === 'chat.join' && answer.kind) return this.#joined(/** @type {Summary} */ (answer));
+    if (type === 'chat.join' && answer.kind) {
+      // A mutation's response is not decrypted. The cached last message stays until `heads` has fetched the new one.
+      const last = answer.encrypted ? cache.get(id)?.last : answer.last;
+      return this.#applySummary(/** @type {Summary} */ ({ ...answer, last }), answer.channel || answer.encrypted);
+    }
     if (!cache.get(id)?.channel) return;
     if (type === 'message.react') return void refetch({ chat: id, seq: fields.seq });
     if (CHANGES_SUMMARY.test(type)) this.#heads.expire(id);
@@ -252,14 +255,6 @@ export class Channels {
     // The mutation stays pending until its entry is in the cached copy of the channel. A subscriber does not receive
     // that entry through the inbox, so fetch it from the channel's log.
     else if (answer.seq && readsLog(cache.get(id))) this.#background(this.sync(id));
-  }
-
-  /** @param {Summary} summary A mutation's response, which is not decrypted. */
-  #joined(summary) {
-    const isLocked = summary.encrypted && summary.last && isCiphertext(summary.last);
-    if (!isLocked) return this.#applySummary(summary, Boolean(summary.channel));
-    // The cached message stands in until `heads` has fetched and decrypted the last one.
-    this.#applySummary({ ...summary, last: this.#context.cache.get(summary.chat)?.last ?? undefined }, true);
   }
 
   /** @param {Summary} summary @param {boolean} mayBeOvertaken True to confirm the summary with a `heads` request. */
