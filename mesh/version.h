@@ -4,7 +4,7 @@
 #define MESH_VERSION_H
 
 #define MESH_VERSION "2.0.0"                   /* this release; informational only */
-#define MESH_PREVIOUS_VERSION "1.5.0"          /* the only other release that a cluster can contain */
+#define MESH_PREVIOUS_VERSION "2.0.0"          /* the only other release that a cluster can contain */
 #define MESH_USER_AGENT "parley/" MESH_VERSION /* sent with every outgoing HTTP request */
 
 /* ---- between nodes ---- */
@@ -19,11 +19,11 @@
 #define STORE_FORMAT_MIN 2 /* oldest format that this release can open */
 /* Feature level of this release, which determines the kinds of Raft log entries that it can apply. A new installation
  * starts at this level. An upgraded one reaches it with `parley cluster finalize` (store/leader/leases.h). */
-#define STORE_GROUP_LEVEL 16
+#define STORE_GROUP_LEVEL 17
 /* Lowest level at which a cluster can run: that of the previous release. Links reject nodes below it, a leader raises
  * older data to it, and an edge ignores a ring below it. The levels up to this one therefore matter only for stored log
  * entries and backups (docs/internals/source-layout.md, "Old levels"). */
-#define STORE_GROUP_LEVEL_MIN 15
+#define STORE_GROUP_LEVEL_MIN 16
 #define STORE_GROUP_LEVEL_ATTACH_ONCE 2 /* adds attach_once entries */
 /* Writes fewer rows. A user who has never connected is stored only as a placeholder, and several inboxes share one copy
  * of a long entry. */
@@ -45,6 +45,7 @@
 #define STORE_GROUP_LEVEL_V1_4 14      /* the same between 1.3 and 1.4 */
 #define STORE_GROUP_LEVEL_V1_5 15      /* the same between 1.4 and 1.5 */
 #define STORE_GROUP_LEVEL_V2 16        /* the same between 1.5 and 2.0 */
+#define STORE_GROUP_LEVEL_V2_1 17      /* the same between 2.0 and 2.1 */
 #define STORE_CONF_FORMAT 1            /* encoding of the Raft configuration in the log */
 #define STORE_FETCH_VERSION 1          /* format of the record that tracks the progress of a snapshot download */
 #define STORE_BACKUP_FORMAT 1          /* backup manifest */

@@ -183,7 +183,6 @@ static void begin(push_core *core, push_notification *notification, const Mesh__
     notification->decided_at = now.wall;
     notification->sent_upto = device->notified_upto;
     notification->expires_at = count.newest + core->conf.ttl;
-    notification->tracks_failures = message->tracks_failures;
     notification->failures = device->failures;
     notification->context.registered_ms = device->registered_ms;
     notification->context.refusals = device->refusals;
@@ -340,7 +339,7 @@ static mesh_ms retry_delay(push_core *core, const push_service *service, const p
 static mesh_ms back_off_device(push_core *core, push_notification *notification, const push_response *response,
                                mesh_time now)
 {
-    if (response->affects_all || !notification->tracks_failures) {
+    if (response->affects_all) {
         return 0;
     }
     notification->result.failed = true;

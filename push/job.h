@@ -20,10 +20,9 @@ typedef struct push_notification {         /* the notification for one device, a
     /* With one notification per chat, the struct passes through the queue once for each chat. */
     uint64_t sent_upto; /* inbox position of the last chat that was sent */
     bool more_chats;
-    bool combined;        /* the budget is low, so one notification covers all chats */
-    mesh_ms refilled_at;  /* see push_policy_refilled_at; 0 if the service has no budget */
-    bool tracks_failures; /* see PushJob */
-    uint32_t failures;    /* see PushDevice */
+    bool combined;       /* the budget is low, so one notification covers all chats */
+    mesh_ms refilled_at; /* see push_policy_refilled_at; 0 if the service has no budget */
+    uint32_t failures;   /* see PushDevice */
     /* input for classifying the response; some fields are set only when the response arrives */
     push_response_context context;
     /* The delivery result. Its string fields stay unset here; push_job_respond fills them in when it builds the

@@ -326,7 +326,6 @@ static void turn_empty(attempt *a, mesh_ms now)
     const bool may_create =
         !a->context->has_archived && strcmp(mesh_conf_str(a->source->conf, "backup.create"), "on") == 0;
     if (was_archived || (has_all && !may_create)) {
-        /* Only a shard of level 16 has the mark, so all stores then know ARCHIVE_EMPTY. */
         log_problem(a, was_archived ? PROBLEM(EMPTY) : PROBLEM(UNWRITABLE), a->why);
         enter(a, UNREADABLE, retry_time(a, now));
     } else if (has_all) {

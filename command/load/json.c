@@ -133,7 +133,7 @@ static void read_plan(const json_t *plan, load_plan *p, bool *ok)
     p->body_bytes = small_field(plan, "body_bytes", ok);
     p->subscribers = small_field(plan, "subscribers", ok);
     p->posters = small_field(plan, "posters", ok);
-    p->in_flight = json_object_get(plan, "in_flight") != NULL ? small_field(plan, "in_flight", ok) : 0;
+    p->in_flight = small_field(plan, "in_flight", ok);
     p->rate = field(plan, "rate", ok);
     p->duration_us = (uint64_t)(number(json_object_get(plan, "duration_s"), 1e9, ok) * 1e6);
     p->receipts = json_is_true(json_object_get(plan, "receipts"));
@@ -142,8 +142,7 @@ static void read_plan(const json_t *plan, load_plan *p, bool *ok)
 
 static void read_measurements(const json_t *root, load_result *r, bool *ok)
 {
-    /* The files of release 0.1.0 have neither `in_flight` nor the last count, `skipped`. */
-    for (unsigned i = 0; i < (r->plan.in_flight > 0 ? LOAD_COUNTS : LOAD_SKIPPED); i++) {
+    for (unsigned i = 0; i < LOAD_COUNTS; i++) {
         r->counts[i] = (uint64_t)field(json_object_get(root, "counts"), load_count_names[i], ok);
     }
     for (unsigned l = 0; l < LOAD_LATENCIES; l++) {

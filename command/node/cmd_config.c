@@ -10,7 +10,6 @@
 #include "command/node/data.h"
 #include "edge/auth/key_files.h"
 #include "edge/net/tls.h"
-#include "mesh/conf/changed_defaults.h"
 #include "mesh/conf/family_limits.h"
 #include "mesh/conf/regions.h"
 #include "mesh/s3/s3_provider.h"
@@ -177,7 +176,6 @@ static int check(const mesh_conf *conf, const char *path)
     mesh_regions_warn(conf, print_warning, (void *)(uintptr_t)path);
     mesh_family_limits_check(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_streams(conf, print_warning, (void *)(uintptr_t)path);
-    mesh_changed_defaults_check(conf, print_note, NULL);
     mesh_conf_check_downgrade(conf, mesh_conf_new_settings, print_note, NULL);
     if (n > 0) {
         return 1;

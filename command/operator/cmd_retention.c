@@ -7,7 +7,6 @@
 #include "command/node/args.h"
 #include "command/operator/operator.h"
 #include "command/operator/view.h"
-#include "mesh/msg/level.h"
 #include "mesh/msg/retention_kind.h"
 #include "mesh/os/loop.h"
 #include "mesh/wire/fault.h"
@@ -39,10 +38,6 @@ static bool apply_in_shards(cmd_operator *op, const cmd_view *view, Mesh__Retent
 {
     if (cmd_view_level(view) == 0) {
         cmd_args_fail("no store responds; see `parley cluster status`");
-        return false;
-    }
-    if (!mesh_level_allows("retention_periods", (uint32_t)cmd_view_level(view))) {
-        cmd_args_fail("no period waits until the upgrade is completed with `parley cluster finalize`");
         return false;
     }
     const size_t n_shards = apply->kind == MESH__RETENTION_KIND__RETENTION_FILES ? 1 : cmd_view_shards(view);

@@ -108,7 +108,7 @@ int cmd_revoke_tokens(const char *dir, const Mesh__Revoke *revoke)
         if (revoke->device[0] != '\0' && !result.has_login) {
             cmd_args_fail("device %s is revoked, but has no recorded login, so its token may still work under another "
                           "device ID. Check the ID, revoke the token with --token JTI, or omit --device to revoke all "
-                          "of the user's tokens. Logins are recorded once the upgrade to level 16 is finalized.",
+                          "of the user's tokens. A device's login is recorded when it connects.",
                           revoke->device);
             return 1;
         }

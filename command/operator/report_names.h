@@ -19,8 +19,7 @@ void cmd_report_names_add_chats(cmd_user *u, json_t *items);
  * respond. */
 json_t *cmd_report_names_of_user(cmd_user *u, const char *user);
 /* Sets these in the object `to`: `name` if the user has one, `active` if the user is registered or has done anything,
- * and `exists` if the user is active or in a chat. A shard of release 1.5.0 says that every user is active. Returns
- * false if the shard does not respond. */
+ * and `exists` if the user is active or in a chat. Returns false if the shard does not respond. */
 bool cmd_report_names_describe(cmd_user *u, const char *user, json_t *to);
 
 #endif

@@ -12,7 +12,6 @@
 #include "mesh/base/id.h"
 #include "mesh/base/num.h"
 #include "mesh/msg/report_limits.h"
-#include "mesh/version.h"
 
 typedef struct ranked {
     uint64_t latest_ms;
@@ -32,7 +31,6 @@ typedef struct selection {
     json_t *by_sender;   /* each sender's `of_sender` */
     json_t *full_chats, *unavailable;
     chat_count chat; /* of the latest report */
-    size_t chat_limit;
     size_t total, senders;
     ranked *newest; /* the items up to the end of the page, newest first */
     size_t n, capacity;
@@ -55,7 +53,7 @@ static void count_in_chat(selection *s, const Mesh__Entry *entry)
         return;
     }
     s->chat.last_seq = entry->seq;
-    if (++s->chat.open == s->chat_limit) {
+    if (++s->chat.open == MESH_REPORTS_CHAT) {
         json_array_append_new(s->full_chats, json_pack("{ss sI}", "id", entry->chat, "open", (json_int_t)s->chat.open));
     }
 }
@@ -154,7 +152,6 @@ static selection select_reports(cmd_user *u, const cmd_report_filter *filter, cm
     s.by_sender = json_object();
     s.full_chats = json_array();
     s.unavailable = json_array();
-    s.chat_limit = cmd_view_level(u->cluster.view) >= STORE_GROUP_LEVEL_V2 ? MESH_REPORTS_CHAT : MESH_REPORTS_SENDER;
     s.capacity = (filter->page + 1) * CMD_REPORT_PAGE_ITEMS;
     s.newest = mesh_alloc(s.capacity * sizeof *s.newest);
     for (uint32_t shard = 0; shard < cmd_view_shards(u->cluster.view); shard++) {

@@ -11,7 +11,8 @@
 #include "edge/upstream/upstream.h"
 #include "mesh/base/num.h"
 
-#define LIST_CHATS 40 /* chats per read of the user's chats; a store of release 1.5.0 returns one */
+#define LIST_CHATS 40    /* chats per read of the user's chats */
+#define READS_PER_CHAT 2 /* each chat starts with a read of its records, and one of its history */
 
 /* ---- the page ---- */
 
@@ -119,19 +120,13 @@ static Mesh__Msg__BodyCase build_read(const edge_ctx *ctx, const export_page *e,
     return answer;
 }
 
-/* Each chat starts with a read of its records, if the cluster has them, and one of its history. */
-static size_t reads_per_chat(const export_page *e)
-{
-    return e->chats.has_records ? 2 : 1;
-}
-
 static void read_ahead(const edge_ctx *ctx, export_page *e)
 {
     const size_t finished = e->started_chats - mesh_min(e->started_chats, 1);
     size_t depth = edge_read_series_depth(finished, e->page.n_messages, EDGE_EXPORT_MESSAGES);
     depth = mesh_min(depth, edge_read_series_depth(finished, e->bytes, EDGE_EXPORT_BYTES));
     depth = mesh_min(depth, edge_read_series_depth(finished, e->elements, EDGE_EXPORT_RECORDS_MAX));
-    const size_t per_chat = reads_per_chat(e);
+    const size_t per_chat = READS_PER_CHAT;
     for (; e->requested_reads < mesh_min(depth, e->chats.n_chats) * per_chat; e->requested_reads++) {
         edge_export_cursor at = edge_export_walk_enter(&e->chats, e->requested_reads / per_chat);
         if (e->requested_reads % per_chat == 1) {
@@ -152,7 +147,7 @@ static void enter_chat(export_page *e)
     e->at = edge_export_walk_enter(&e->chats, 0);
     e->chats.chats++;
     e->chats.n_chats--;
-    e->requested_reads -= mesh_min(e->requested_reads, reads_per_chat(e));
+    e->requested_reads -= mesh_min(e->requested_reads, READS_PER_CHAT);
     e->started_chats++;
 }
 

@@ -155,7 +155,7 @@ edge_export_cursor edge_export_walk_enter(const Mesh__UserChatPage *page, size_t
 {
     edge_export_cursor at = { .stage = EDGE_EXPORT_END };
     if (i < page->n_chats) {
-        at.stage = page->has_records ? EDGE_EXPORT_RECORDS : EDGE_EXPORT_HISTORY;
+        at.stage = EDGE_EXPORT_RECORDS;
         (void)snprintf(at.chat, sizeof at.chat, "%s", edge_client_event_bare(page->chats[i]->chat));
     }
     return at;

@@ -11,7 +11,7 @@
  *
  *   s.ERA.SEQ.    in the user's state feed, after change SEQ
  *   c.0.0.CHAT    between chats, after CHAT; before the first chat if CHAT is empty
- *   r.0.SEQ.CHAT  in the records of CHAT, after those of message SEQ; only from level 16
+ *   r.0.SEQ.CHAT  in the records of CHAT, after those of message SEQ
  *   m.0.SEQ.CHAT  in CHAT, after entry SEQ */
 #ifndef EDGE_EXPORT_WALK_H
 #define EDGE_EXPORT_WALK_H

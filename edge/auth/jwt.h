@@ -27,7 +27,7 @@
 #define EDGE_JWT_GUEST_RIGHT "parley-guest" /* the word in the claim `rights` that sets edge_jwt_claims.guest */
 #define EDGE_JWT_ACCOUNT "parley-account"   /* the claim with edge_jwt_claims.account, in hex */
 
-/* The `typ` header of a delegated token. Edges of release 1.5.0 reject it, and would ignore the token's limits. */
+/* The `typ` header of a delegated token. A verifier that does not know the token's limits must reject it. */
 #define EDGE_JWT_AGENT_TYPE "parley-agent+jwt"
 #define EDGE_JWT_AGENT_CHATS 50 /* so that the token fits into the 8 KiB that proxies allow for a header */
 

@@ -318,8 +318,8 @@ void edge_posts_apply(const mesh_turn *turn, edge_core *core, edge_channel *chan
         return;
     }
     /* Start from the channel's latest entry on the first read, and after a restore or recovery, which can reuse seqs.
-     * All viewers are then treated as new. A store of the previous release sends no era. */
-    const bool has_new_era = page->era != channel->era && page->era != 0 && channel->era != 0;
+     * All viewers are then treated as new. */
+    const bool has_new_era = page->era != channel->era;
     channel->era = page->era;
     if (!channel->known || has_new_era || page->last_seq < channel->seq || page->removals < channel->removals) {
         channel->known = true;

@@ -7,10 +7,7 @@
 #include "edge/auth/jwt.h"
 #include "edge/auth/request_types.h"
 #include "edge/session/core_state.h"
-#include "mesh/msg/level.h"
 #include "mesh/wire/fault.h"
-
-#define FEATURE "delegated_tokens"
 
 char *edge_agent_name(const edge_session *s)
 {
@@ -85,12 +82,6 @@ static const char *why_denied(const edge_session *s, const Client__Request *requ
 
 bool edge_agent_allows(const edge_ctx *ctx, const Client__Request *request)
 {
-    if (!mesh_level_allows(FEATURE, mesh_ring_level(ctx->core->ring))) {
-        char message[160];
-        (void)snprintf(message, sizeof message, MESH_LEVEL_ERROR, FEATURE);
-        edge_ctx_error(ctx, FAULT_UNSUPPORTED, message);
-        return false;
-    }
     const char *why = why_denied(ctx->session, request);
     if (why != NULL) {
         edge_ctx_error(ctx, FAULT_DENIED, why);

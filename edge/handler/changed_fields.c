@@ -4,9 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "edge/session/core_state.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/msg/level.h"
 
 #define NO_FIELD "none" /* lets a list name nothing, because an empty list is an absent one */
 #define FLAG(name) offsetof(Mesh__ChangedFields, name)
@@ -35,11 +33,6 @@ static const struct field {
     { &client__card_set__descriptor, "zone", FLAG(zone) },
 };
 #define FIELDS (sizeof fields / sizeof *fields)
-
-bool edge_changed_fields_are_supported(const edge_ctx *ctx)
-{
-    return mesh_level_allows("changed_fields", mesh_ring_level(ctx->core->ring));
-}
 
 static const struct field *find(const ProtobufCMessage *request, const char *name)
 {
@@ -80,6 +73,6 @@ bool edge_changed_fields_read(const edge_ctx *ctx, const ProtobufCMessage *reque
             return false;
         }
     }
-    *changed_p = n > 0 && edge_changed_fields_are_supported(ctx) ? changed : NULL;
+    *changed_p = n > 0 ? changed : NULL;
     return true;
 }

@@ -5,11 +5,8 @@
 
 #include "edge/session/ctx.h"
 
-/* Returns false until the cluster has the level from which its stores merge. */
-bool edge_changed_fields_are_supported(const edge_ctx *ctx);
-
 /* Converts the n names of the request's list, in the turn's arena. Sets *changed_p to NULL, so that the request sets
- * all its fields, if the list is empty or unsupported. Returns false after responding with an error. */
+ * all its fields, if the list is empty. Returns false after responding with an error. */
 bool edge_changed_fields_read(const edge_ctx *ctx, const ProtobufCMessage *request, char *const *names, size_t n,
                               Mesh__ChangedFields **changed_p);
 

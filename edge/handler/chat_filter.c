@@ -1,7 +1,6 @@
 /* Handlers for `chat.tag` and for `chats` with a filter. The user's store selects candidate chats. Some candidates may
  * not match, because only a chat's own shard knows its exact unread count and kind. That shard provides the chat's
- * summary, so this module applies the filter again to the summaries. The stores check the metadata, except those of
- * release 1.5.0. */
+ * summary, so this module applies the filter again to the summaries. The stores check the metadata. */
 #include "edge/handler/chat_filter.h"
 
 #include "edge/handler/handle_state.h"
@@ -14,7 +13,6 @@
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/msg/chat_list.h"
-#include "mesh/text/json.h"
 
 void edge_chat_filter_set_tags(const edge_ctx *ctx, const Client__ChatTag *tag)
 {
@@ -49,8 +47,7 @@ static bool matches(const Client__Chats *filter, const Mesh__Summary *chat)
 {
     bool kind = filter->kind == CLIENT__KIND_FILTER__KIND_FILTER_ANY ||
                 (filter->kind == CLIENT__KIND_FILTER__KIND_FILTER_CHANNEL) == (chat->channel != 0);
-    return chat->unavailable ||
-           (kind && (!filter->unread || chat->unread > 0) && mesh_json_contains(chat->metadata, filter->metadata));
+    return chat->unavailable || (kind && (!filter->unread || chat->unread > 0));
 }
 
 void edge_chat_filter_reply(const edge_ctx *ctx, const Mesh__Msg *response)
@@ -115,7 +112,7 @@ void edge_chat_filter_handle(const edge_ctx *ctx, const Client__Chats *chats, ui
     to.user = ctx->session->user;
     to.before = chats->before;
     to.page_token = edge_chat_page_token(ctx->session, chats);
-    to.walk = edge_chat_page_walks(ctx->core, ctx->session);
+    to.walk = ctx->session->by_key;
     to.limit = limit;
     to.filter = &filter;
     MESH_MSG(msg, CHATS, chats, &to);

@@ -6,7 +6,6 @@
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
-#include "mesh/msg/level.h"
 #include "mesh/wire/fault.h"
 
 void edge_handle_ack(const edge_ctx *ctx, const Client__Ack *ack)
@@ -31,20 +30,6 @@ static const edge_api_key *api_key_of(const edge_ctx *ctx)
     return edge_api_keys_find(&ctx->core->api_keys, (mesh_slice){ (const uint8_t *)s->token, strlen(s->token) });
 }
 
-/* An edge without a ring does not know the level, and lists every feature. A request that comes too early then fails,
- * whereas a missing feature would make the caller skip a step. */
-static void put_key_features(const edge_ctx *ctx, Client__Pong *pong)
-{
-    static char *const features[] = { "moderated", "delete_messages", "erase_chats" };
-    const mesh_ring *ring = ctx->core->ring;
-    pong->key_features = mesh_arena_alloc(ctx->turn->arena, sizeof features);
-    for (size_t i = 0; i < sizeof features / sizeof *features; i++) {
-        if (mesh_ring_epoch(ring) == 0 || mesh_level_allows(features[i], mesh_ring_level(ring))) {
-            pong->key_features[pong->n_key_features++] = features[i];
-        }
-    }
-}
-
 void edge_handle_ping(const edge_ctx *ctx, const Client__Ping *ping)
 {
     (void)ping;
@@ -53,7 +38,9 @@ void edge_handle_ping(const edge_ctx *ctx, const Client__Ping *ping)
     pong.server_time_ms = (uint64_t)ctx->turn->now.wall;
     const edge_api_key *key = api_key_of(ctx);
     if (key != NULL) {
-        put_key_features(ctx, &pong);
+        static char *features[] = { "moderated", "delete_messages", "erase_chats" };
+        pong.key_features = features;
+        pong.n_key_features = sizeof features / sizeof *features;
         pong.key_tenant = mesh_arena_strdup(ctx->turn->arena, key->tenant);
         pong.key_user = mesh_arena_strdup(ctx->turn->arena, key->user);
     } else if (ctx->session->web != NULL && !ctx->session->web->long_poll) {

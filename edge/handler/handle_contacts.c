@@ -123,7 +123,7 @@ void edge_handle_status(const edge_ctx *ctx, const Client__Status *status)
     is.until_ms = status->until_ms;
     /* A backend does not know that the user has chosen to be invisible, so its text or expiry must not end that. */
     bool names_show = to.changed != NULL ? to.changed->show : is.show != MESH__STATUS_SHOW__STATUS_AUTO;
-    to.keeps_invisible = ctx->session->by_key && !names_show && edge_changed_fields_are_supported(ctx);
+    to.keeps_invisible = ctx->session->by_key && !names_show;
     to.op = MESH__STATE_OP__STATE_STATUS;
     to.status = &is;
     to.user = ctx->session->user;

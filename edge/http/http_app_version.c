@@ -6,33 +6,18 @@
 
 #include "mesh/version.h"
 
-#define PAGE_MAX (64u * 1024)
-/* The apps of the releases up to 1.2.0 have no version file. The index.html of each has this element. */
-#define OLD_PAGE_MARK "<p id=\"loading\" class=\"late loading\">parley</p>"
-#define OLD_VERSION "1.2.0 or earlier"
-
-/* Appends a file of at most max bytes, and a NUL. Returns false if the file cannot be read. */
-static bool read_text(const char *dir, const char *name, size_t max, mesh_buf *out)
-{
-    char path[MESH_FILE_PATH];
-    int n = snprintf(path, sizeof path, "%s/%s", dir, name);
-    if (dir[0] == '\0' || n < 0 || (size_t)n >= sizeof path || mesh_file_read(path, max, out) != MESH_OK) {
-        return false;
-    }
-    mesh_buf_put(out, "", 1);
-    return true;
-}
-
 /* Stores the version of the app in dir, or the empty string if dir does not hold parley's app. */
 static void read_version(const char *dir, char out[EDGE_HTTP_APP_VERSION_SIZE])
 {
+    char path[MESH_FILE_PATH];
     mesh_buf text = { 0 };
     out[0] = '\0';
-    if (read_text(dir, "+version", EDGE_HTTP_APP_VERSION_SIZE - 1, &text)) {
+    int n = snprintf(path, sizeof path, "%s/+version", dir);
+    if (dir[0] != '\0' && n > 0 && (size_t)n < sizeof path &&
+        mesh_file_read(path, EDGE_HTTP_APP_VERSION_SIZE - 1, &text) == MESH_OK) {
+        mesh_buf_put(&text, "", 1);
         const char *line = (const char *)text.data;
         snprintf(out, EDGE_HTTP_APP_VERSION_SIZE, "%.*s", (int)strcspn(line, "\r\n"), line);
-    } else if (read_text(dir, "index.html", PAGE_MAX, &text) && strstr((const char *)text.data, OLD_PAGE_MARK)) {
-        snprintf(out, EDGE_HTTP_APP_VERSION_SIZE, OLD_VERSION);
     }
     mesh_buf_fini(&text);
 }

@@ -18,7 +18,6 @@ typedef struct edge_media_owner { /* must not be copied */
 typedef struct edge_media_verdict { /* a copy of an OwnerVerdict */
     uint64_t corr;
     Mesh__OwnerState state;
-    bool has_period;    /* false below level 16, where the edge's setting applies */
     uint32_t keep_days; /* the retention period in effect */
     char texts[MESH_OWNER_OBJECTS][MESH_OWNER_TEXT_SIZE];
 } edge_media_verdict;

@@ -5,7 +5,6 @@
 
 #include "edge/session/core_state.h"
 #include "mesh/base/alloc.h"
-#include "mesh/msg/level.h"
 
 void edge_chat_page_remember(edge_session *s, const Client__ChatList *page)
 {
@@ -21,9 +20,4 @@ char *edge_chat_page_token(const edge_session *s, const Client__Chats *request)
 {
     bool continues = request->page_token[0] == '\0' && s->page_token != NULL && request->before == s->page_before;
     return continues ? s->page_token : request->page_token;
-}
-
-bool edge_chat_page_walks(const edge_core *core, const edge_session *s)
-{
-    return s->by_key && mesh_level_allows("chat_walks", mesh_ring_level(core->ring));
 }

@@ -9,7 +9,5 @@
 void edge_chat_page_remember(edge_session *s, const Client__ChatList *page);
 /* Returns the page token for a request, or "" if there is none. It is borrowed from the request or the session. */
 char *edge_chat_page_token(const edge_session *s, const Client__Chats *request);
-/* Returns true if the session's pages form a walk (store/apply/read/chat_walk.h). */
-bool edge_chat_page_walks(const edge_core *core, const edge_session *s);
 
 #endif

@@ -51,10 +51,8 @@ typedef struct mesh_retired { /* one row of the table in conf_retired.c */
 
 extern const mesh_retired mesh_conf_retired[];                /* ends with a row without a name */
 const mesh_retired *mesh_conf_retired_find(const char *name); /* NULL if `name` is NULL or not retired */
-/* Records the value, and adds a MESH_NOTE_RETIRED if it is not the safe one. `where` names the line or variable. */
+/* Adds a MESH_NOTE_RETIRED if the value is not the safe one. `where` names the line or variable. */
 void mesh_conf_retired_note(mesh_conf *conf, const mesh_retired *retired, const char *where, const char *value);
-/* Returns the value of the setting's variable, or else of its global line, or NULL. */
-const char *mesh_conf_retired_value(const mesh_conf *conf, const mesh_retired *retired);
 /* Returns the retired setting for a key of a `tenant` or `plan` section, or NULL. */
 const mesh_retired *mesh_conf_tenants_retired(const char *key);
 

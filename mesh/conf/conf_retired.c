@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "mesh/conf/conf_priv.h"
-#include "mesh/conf/environment.h"
 #include "mesh/conf/notes.h"
 #include "mesh/text/utf8.h"
 
@@ -32,28 +31,10 @@ const mesh_retired *mesh_conf_retired_find(const char *name)
 
 void mesh_conf_retired_note(mesh_conf *conf, const mesh_retired *retired, const char *where, const char *value)
 {
-    mesh_notes_add(conf, MESH_NOTE_RETIRED_VALUE, where, value);
     if (retired->safe_value == NULL || strcmp(value, retired->safe_value) == 0) {
         return;
     }
     char text[512];
-    mesh_utf8_format(text, sizeof text,
-                     "this setting is retired, and has no effect: %s. Change its value to '%s', which also holds "
-                     "after a rollback",
-                     retired->step, retired->safe_value);
+    mesh_utf8_format(text, sizeof text, "this setting is retired, and has no effect: %s. Remove it", retired->step);
     mesh_notes_add(conf, MESH_NOTE_RETIRED, where, text);
-}
-
-const char *mesh_conf_retired_value(const mesh_conf *conf, const mesh_retired *retired)
-{
-    char variable[MESH_VARIABLE_SIZE];
-    mesh_environment_name(retired->name, variable);
-    const char *value = NULL;
-    const mesh_note *note;
-    for (size_t i = 0; (note = mesh_notes_get(conf, MESH_NOTE_RETIRED_VALUE, i)) != NULL; i++) {
-        if (strcmp(note->name, retired->name) == 0 || strcmp(note->name, variable) == 0) {
-            value = note->text; /* variables are loaded last */
-        }
-    }
-    return value;
 }

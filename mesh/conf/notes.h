@@ -9,7 +9,6 @@ typedef enum mesh_note_kind {
     MESH_NOTE_WORKING_DIR,   /* the setting `name` was found in the working directory; `text` is its full path */
     MESH_NOTE_HOOK_VARIABLE, /* the variable `name` has set a webhook's setting; `text` is that webhook's name */
     MESH_NOTE_IGNORED,       /* the variables `name` have no effect; `text` is the reason */
-    MESH_NOTE_RETIRED_VALUE, /* the line or variable `name` gives a retired setting the value `text` */
     MESH_NOTE_RETIRED        /* `name` gives a retired setting an unsafe value; `text` is the upgrade step */
 } mesh_note_kind;
 

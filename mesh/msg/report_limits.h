@@ -1,7 +1,7 @@
 /* Limits on the reported messages of one chat. A report beyond a limit fails, and no open report is ever evicted.
  *
  * The limits are divided by sender, so that reports about one user's spam leave room for reports about other users.
- * Below STORE_GROUP_LEVEL_V2, all of a chat's messages count as those of one sender. A message counts only for the
+ * Below level 16, all of a chat's messages count as those of one sender. A message counts only for the
  * user who reported it first.
  *
  * Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */

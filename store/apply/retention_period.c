@@ -81,6 +81,11 @@ static Mesh__RetentionPeriod propose(store_fsm *fsm, Mesh__RetentionKind kind, u
     return period;
 }
 
+bool store_retention_period_starts_with(const store_fsm *fsm, uint32_t ring_level)
+{
+    return ring_level >= STORE_GROUP_LEVEL_V2 && mesh_ring_level(fsm->ring) < STORE_GROUP_LEVEL_V2;
+}
+
 static bool has_slots(const store_fsm *fsm)
 {
     for (unsigned slot = 0; slot < MESH_SLOTS; slot++) {

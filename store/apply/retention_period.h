@@ -5,8 +5,8 @@
  * - A longer period applies at once, and cancels a pending one.
  * - A shorter period is *pending* for STORE_RETENTION_RULES_GRACE_MS of the retention clock. It takes effect if it is
  *   still proposed after that time, or when the operator applies it. Another shorter period starts the wait again.
- * - The first period of a new or just finalized cluster applies at once. A shard that is added later starts unlimited,
- *   because it receives messages that the other shards may still be protecting.
+ * - The first period of a new cluster, or of data from below level 16, applies at once. A shard that is added later
+ *   starts unlimited, because it receives messages that the other shards may still be protecting.
  *
  * The leader proposes its setting in a RetentionSet (store/leader/retention_scan.h). Edges propose theirs in each
  * OwnerCheck, and delete files by the period in its verdict. */
@@ -18,6 +18,9 @@
 
 store_fsm_handler store_retention_period_set, store_retention_period_apply;
 store_field_validator store_retention_period_validate_apply;
+
+/* Returns true if a ring of this level is the shard's first from level 16 on. The first period must then follow it. */
+bool store_retention_period_starts_with(const store_fsm *fsm, uint32_t ring_level);
 
 /* Proposes an edge's setting, and returns the resulting period in fsm->arena. Returns NULL below level 16. */
 Mesh__RetentionPeriod *store_retention_period_propose_files(store_fsm *fsm, uint32_t days);

@@ -4,7 +4,6 @@
 #include <inttypes.h>
 
 #include "mesh/base/num.h"
-#include "mesh/msg/level.h"
 #include "store/apply/archive_mark.h"
 #include "store/core/core_state.h"
 #include "store/core/row_check.h"
@@ -50,7 +49,7 @@ static void take_report(store_core *core, const Mesh__ArchiveReport *report)
 static void update_mark(store_core *core)
 {
     store_archiving_state *a = &core->archiving;
-    if (a->has_mark || !mesh_level_allows("archive_mark", core->fsm->level)) {
+    if (a->has_mark) {
         return;
     }
     a->has_mark = store_archive_mark_exists(core->kv);

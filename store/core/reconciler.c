@@ -6,7 +6,6 @@
 
 #include "mesh/base/num.h"
 #include "mesh/os/log.h"
-#include "mesh/version.h"
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/reconcile/phases.h"
@@ -32,10 +31,8 @@ bool store_reconciler_refuses(const store_core *core, const Mesh__Msg *write)
     if (mesh_ring_epoch(fsm->ring) == 0 && write->key[0] != '\0') {
         return true; /* a shard that has started empty does not know its slots yet */
     }
-    const bool is_for_chat = write->body_case == MESH__MSG__BODY_SEND_MANY ||
-                             (write->key[0] != '\0' && strcmp(mesh_msg_body_text(write, "chat"), write->key) == 0);
-    /* A copy from before `finalize` is paused by the first ring that has the new level. */
-    return is_for_chat && (store_reconciliation_is_paused(fsm) || write->epoch > mesh_ring_epoch(fsm->ring));
+    return write->body_case == MESH__MSG__BODY_SEND_MANY ||
+           (write->key[0] != '\0' && strcmp(mesh_msg_body_text(write, "chat"), write->key) == 0);
 }
 
 /* Sends a request through the next router. The response identifies itself, so `corr` is not kept. */
@@ -277,9 +274,6 @@ void store_reconciler_applied(store_core *core, const Mesh__ReconcileStep *step)
 
 void store_reconciler_message(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
-    if (core->fsm->level < STORE_GROUP_LEVEL_V2) {
-        return; /* the ring with that level is on its way, and the sender repeats its request */
-    }
     if (msg->body_case == MESH__MSG__BODY_RECONCILE_STEP) {
         take_answer(core, msg->reconcile_step);
     } else if (msg->body_case == MESH__MSG__BODY_RECOVERY_REPORT) {

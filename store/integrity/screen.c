@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "mesh/base/num.h"
-#include "mesh/version.h"
 #include "store/integrity/dry_run.h"
 #include "store/integrity/row_format.h"
 
@@ -183,11 +182,11 @@ static void skip_failing(const screening *s, const Mesh__Msg *msg)
     }
 }
 
-static void refuse_failing(const screening *s, bool may_change)
+static void refuse_failing(const screening *s)
 {
     for (size_t i = 0; i < s->n; i++) {
         const Mesh__Msg *msg = s->suspects[i]->msg;
-        if (may_change && msg->body_case == MESH__MSG__BODY_APPEND) {
+        if (msg->body_case == MESH__MSG__BODY_APPEND) {
             skip_failing(s, msg);
         }
         if (!passes(s, msg)) {
@@ -209,21 +208,20 @@ static void keep_only_first(const screening *s)
 
 static void judge(const screening *s)
 {
-    const bool may_change = s->fsm->level >= STORE_GROUP_LEVEL_V2;
     /* Even if the trial would pass without it. Which inboxes a send reaches directly also depends on other writes. */
     for (size_t i = 0; i < s->n; i++) {
-        s->suspects[i]->msg->appends_via_outbox = may_change;
+        s->suspects[i]->msg->appends_via_outbox = true;
     }
     if (rest_passes(s)) {
         return;
     }
-    for (size_t i = 0; i < s->n && may_change; i++) {
+    for (size_t i = 0; i < s->n; i++) {
         skip_known(s, s->suspects[i]->msg);
     }
-    if (may_change && rest_passes(s)) {
+    if (rest_passes(s)) {
         return;
     }
-    refuse_failing(s, may_change);
+    refuse_failing(s);
     if (!rest_passes(s)) {
         keep_only_first(s);
     }
@@ -236,7 +234,7 @@ void store_screen_writes(store_fsm *fsm, store_findings *findings, store_screene
     s.suspects = mesh_arena_alloc(arena, n * sizeof *s.suspects);
     for (size_t i = 0; i < n; i++) {
         writes[i].verdict = STORE_WRITE_UNSUSPECTED;
-        writes[i].msg->notices_via_outbox = fsm->level >= STORE_GROUP_LEVEL_V2;
+        writes[i].msg->notices_via_outbox = true;
         if (is_suspect(&s, &writes[i])) {
             writes[i].verdict = STORE_WRITE_PASSED;
             s.suspects[s.n++] = &writes[i];

@@ -2,8 +2,8 @@
  * every replica that has the row (store/core/bad_rows.h).
  *
  * A suspect is a write that concerns the chat or user of a known bad row. The suspects of an entry share one trial
- * (store/integrity/dry_run.h). From level 16 on, the writes are changed so that they need fewer rows, and only one that
- * still fails is refused:
+ * (store/integrity/dry_run.h). The writes are changed so that they need fewer rows, and only one that still fails is
+ * refused:
  *
  *   Msg.notices_via_outbox   In every write. A notice can cause further ones, so any write could reach a bad row. Each
  *                            notice is now a delivery that names its recipient, as if that were on another shard.

@@ -7,7 +7,6 @@
 
 #include "mesh/base/alloc.h"
 #include "mesh/base/num.h"
-#include "mesh/version.h"
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/chat/message_retention.h"
@@ -289,7 +288,7 @@ static bool needs_proposal(store_retention_scan *e, mesh_arena *arena)
 {
     if (!e->has_period) {
         e->period = store_retention_period_of_messages(e->fsm, arena);
-        e->has_period = e->fsm->level >= STORE_GROUP_LEVEL_V2; /* until then, it is the setting */
+        e->has_period = true;
         e->is_unreadable = e->fsm->error != MESH_OK;
     }
     return !e->is_unreadable && store_retention_period_is_outdated(e->fsm, &e->period, e->configured_days);

@@ -117,7 +117,6 @@ static void seal(store_chunk_reader *reader, slot *s)
     s->chunk.index = c->index;
     s->chunk.rows = (ProtobufCBinaryData){ s->rows.size, s->rows.data };
     s->chunk.last = c->at_end;
-    s->chunk.window = STORE_TRANSFER_WINDOW;
     store_transfer_sum(&s->chunk, s->sum);
     store_transfer_chain(c->digest, s->sum);
     s->chunk.sum = (ProtobufCBinaryData){ sizeof s->sum, s->sum };

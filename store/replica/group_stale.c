@@ -6,7 +6,6 @@
 
 #include "mesh/base/num.h"
 #include "mesh/os/log.h"
-#include "mesh/version.h"
 #include "store/replica/group_priv.h"
 
 #define INDEX_MAX (1ull << 56) /* upper bound for a received log index; never reached in practice */
@@ -41,7 +40,6 @@ static void describe(const store_group *group, const store_consensus *cons, stat
     self->shard = mesh_conf_node(group->conf, group->self)->shard;
     self->state = state_of(cons, group->lost);
     self->lost = group->lost;
-    self->level = STORE_GROUP_LEVEL;
     self->low_space = group->own.low_space;
     self->disk_stalled = group->own.disk_stalled;
     self->no_router = group->own.no_router;

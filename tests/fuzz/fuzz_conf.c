@@ -5,7 +5,6 @@
 
 #include "command/node/conf_text.h"
 #include "command/restore/restore_settings.h"
-#include "mesh/conf/changed_defaults.h"
 #include "mesh/conf/regions.h"
 #include "mesh/os/text_file.h"
 #include "tests/fuzz/fuzz.h"
@@ -86,7 +85,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (void)mesh_conf_check(conf, fuzz_print_problem, NULL);
         (void)mesh_conf_check_ineffective(conf, fuzz_print_problem, NULL);
         mesh_conf_check_downgrade(conf, (const char *[]){ "store.group_presence", NULL }, fuzz_print_problem, NULL);
-        mesh_changed_defaults_check(conf, fuzz_print_problem, NULL);
         mesh_conf_check_streams(conf, fuzz_print_problem, NULL);
         mesh_regions_warn(conf, fuzz_print_problem, NULL);
         if (earlier.size > 0) {

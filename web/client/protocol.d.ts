@@ -557,7 +557,7 @@ export interface Policies {
   disappearingMessages?: string;
   /** who may list a chat for chat.browse: "anyone" who owns it, or "backend" */
   listChats?: string;
-  /** whether a block also holds in groups and channels; only a server of 1.5.0 can send "off" */
+  /** always "on": a block also holds in groups and channels */
   blocksEverywhere?: string;
 }
 

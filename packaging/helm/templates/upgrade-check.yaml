@@ -101,7 +101,7 @@ spec:
               get='exec 3<>"/dev/tcp/$0/9090" && printf "GET /metrics HTTP/1.0\r\n\r\n" >&3 && cat <&3'
               level=$(timeout 20 bash -c "$get" $host | sed -n 's/^parley_store_cluster_level{.*} //p')
               [ -n "$level" ] || { echo "passed: the pod does not respond, so its level was not checked"; exit; }
-              min_level=15
+              min_level=16
               [ "$level" -ge $min_level ] ||
                 refuse "the data has level $level, and its rise to $min_level could not be undone" "Older releases"
               echo "passed: the data has level $level"

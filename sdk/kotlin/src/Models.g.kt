@@ -1217,7 +1217,7 @@ class Policies(json: Json) : Model(json) {
     val disappearingMessages: String get() = json.string("disappearing_messages")
     /** who may list a chat for chat.browse: "anyone" who owns it, or "backend" */
     val listChats: String get() = json.string("list_chats")
-    /** whether a block also holds in groups and channels; only a server of 1.5.0 can send "off" */
+    /** always "on": a block also holds in groups and channels */
     val blocksEverywhere: String get() = json.string("blocks_everywhere")
 }
 
@@ -4156,7 +4156,7 @@ class ChatDeleteRequest(json: Json) : Request<Sent>("chat.delete", json) {
     val forget: Boolean get() = json.bool("forget")
     /**
      * Also deletes the chat's pending webhook versions, even if it is already deleted. Needs the `erase`
-     * permission. Available if `key_features` in `pong` lists "erase_chats".
+     * permission.
      */
     val erase: Boolean get() = json.bool("erase")
 }

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "mesh/base/num.h"
-#include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/metrics.h"
@@ -161,7 +160,7 @@ static void read_next_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__UserC
         mesh__head_ask__init(chat);
         chat->chat = mesh_arena_alloc(arena, id.size + 1);
         memcpy(chat->chat, id.data, id.size);
-        page->has_records = fsm->level >= STORE_GROUP_LEVEL_V2;
+        page->has_records = true;
     }
     if (store_scan_close(&scan, MESH_OK) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);

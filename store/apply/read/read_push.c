@@ -634,7 +634,7 @@ mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, 
     Mesh__PushJob *job = mesh_arena_alloc(arena, sizeof *job);
     mesh__push_job__init(job);
     job->test = test;
-    job->tracks_failures = fsm->level >= STORE_GROUP_LEVEL_V2;
+    job->tracks_failures = true;
     err = read_inbox(&m, job_start(user), user->head, backlog);
     if (err != MESH_OK) {
         return err;

@@ -20,8 +20,8 @@
  * A leader cannot refuse a step, so a bad row that a step needs would halt a salvaged shard again. `parley store
  * salvage --before` therefore sets SweepRow.skips_bad_rows, and the steps pass over such rows until the work is done.
  * So does the deletion of a slot that has left (store/apply/slot_cleanup.h). The replicas are copies of the salvaged
- * one, so they skip the same rows, unless a further one goes bad meanwhile. Release 1.5.0 skips none. A job whose own
- * row is bad stays, so a read that it would hide text from keeps failing. */
+ * one, so they skip the same rows, unless a further one goes bad meanwhile. A job whose own row is bad stays, so a
+ * read that it would hide text from keeps failing. */
 #ifndef STORE_INBOX_SWEEP_H
 #define STORE_INBOX_SWEEP_H
 

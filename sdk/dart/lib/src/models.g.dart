@@ -1024,7 +1024,7 @@ final class Policies extends Model {
   String get disappearingMessages => json['disappearing_messages'] as String? ?? '';
   /// who may list a chat for chat.browse: "anyone" who owns it, or "backend"
   String get listChats => json['list_chats'] as String? ?? '';
-  /// whether a block also holds in groups and channels; only a server of 1.5.0 can send "off"
+  /// always "on": a block also holds in groups and channels
   String get blocksEverywhere => json['blocks_everywhere'] as String? ?? '';
 }
 
@@ -3553,7 +3553,6 @@ final class ChatDeleteRequest extends Request<Sent> {
   /// the feature "forget".
   bool get forget => json['forget'] as bool? ?? false;
   /// Also deletes the chat's pending webhook versions, even if it is already deleted. Needs the `erase` permission.
-  /// Available if `key_features` in `pong` lists "erase_chats".
   bool get erase => json['erase'] as bool? ?? false;
 }
 

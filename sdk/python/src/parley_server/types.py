@@ -613,7 +613,7 @@ class ChatDeleteArguments(TypedDict, total=False):
     forget: bool | None
     """Also removes the chat from its members' chat lists, even if it is already deleted. Available if `welcome` lists the feature \"forget\"."""
     erase: bool | None
-    """Also deletes the chat's pending webhook versions, even if it is already deleted. Needs the `erase` permission. Available if `key_features` in `pong` lists \"erase_chats\"."""
+    """Also deletes the chat's pending webhook versions, even if it is already deleted. Needs the `erase` permission."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None

@@ -1202,7 +1202,7 @@ public struct Policies: ParleyModel {
   public var disappearingMessages: String { json.get("disappearing_messages", or: "") }
   /// who may list a chat for chat.browse: "anyone" who owns it, or "backend"
   public var listChats: String { json.get("list_chats", or: "") }
-  /// whether a block also holds in groups and channels; only a server of 1.5.0 can send "off"
+  /// always "on": a block also holds in groups and channels
   public var blocksEverywhere: String { json.get("blocks_everywhere", or: "") }
 }
 
@@ -4074,7 +4074,6 @@ public struct ChatDeleteRequest: ParleyRequest {
   /// the feature "forget".
   public var forget: Bool { json.get("forget", or: false) }
   /// Also deletes the chat's pending webhook versions, even if it is already deleted. Needs the `erase` permission.
-  /// Available if `key_features` in `pong` lists "erase_chats".
   public var erase: Bool { json.get("erase", or: false) }
 }
 
