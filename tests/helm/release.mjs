@@ -68,13 +68,9 @@ export class Release {
    * Installs or upgrades the release, and waits until its pods are ready. Like Argo CD, it also runs the upgrade check
    * before an installation.
    * @param {object} values
-   * @param {string[]} omitted Settings to remove from the config, which the chart of the image's release lacks.
    */
-  async apply(values, omitted = []) {
+  async apply(values) {
     const objects = await render(this.name, values);
-    for (const { data } of objects.filter(({ data }) => data?.['cluster.conf']))
-      for (const key of omitted)
-        data['cluster.conf'] = data['cluster.conf'].replace(RegExp(`^ +${key} = .*\n`, 'm'), '');
     const isHook = ({ metadata }) => metadata.annotations?.['helm.sh/hook'] === 'pre-upgrade';
     this.objects = [...this.objects.filter((object) => !isHook(object)), ...objects.filter(isHook)];
     if (objects.some(isHook)) this.checkLog = await this.runJob('Job', 'upgrade-check');

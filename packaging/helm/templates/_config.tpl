@@ -1,37 +1,15 @@
-{{/*
-The settings that .Values.settings can override. Those without a path, apart from encrypt_chats, only repeat the
-built-in behavior. A pod of 1.5.0 needs them, because it may read this config during an upgrade or a rollback.
-*/}}
+{{/* The settings that .Values.settings can override. */}}
 {{- define "parley.defaults" -}}
 {{- $single := eq .Values.mode "single" -}}
-cluster:
-  list_subscribers: false
-  recreate_chats: true
 edge:
-  auto_admin_port: false
-  reactions: emoji
-  stream_messages: backend
-  token_audience: parley
-  token_previous_key_file: token.previous.key
-  token_require_app_claim: true
   web_dir: /opt/parley/share/parley/web
 {{- if $single }}
   encrypt_chats: anyone
 {{- else }}
   api_key_file: /etc/parley/files/api.keys
 {{- end }}
-store:
-  blocks_everywhere: true
-  cache_chats: 0
-  cache_users: 0
-  follow_addressees: true
-  guests_inherit_last: true
-  max_open_files: 0
-media:
-  moderation_urls: true
-  trash_days: 35
 {{- if and $single (not (dig "media" "s3_url" "" .Values.settings)) }}
-  dir: media
+media: { dir: media }
 {{- end }}
 {{- if and $single (not (dig "cold" "s3_url" "" .Values.settings)) }}
 cold: { dir: cold }

@@ -4,14 +4,6 @@ kind: Secret
 {{ include "parley.metadata" (list . "keys") }}
   annotations:
     helm.sh/resource-policy: keep
-    {{- /* The chart of 1.5.0 writes these settings only if it finds them here. */}}
-    parley/trash-days: "35"
-    parley/moderation-urls: "on"
-    parley/max-open-files: "0"
-    parley/cache-limits: "0"
-    parley/follow-addressees: "on"
-    parley/guests-inherit-last: "on"
-    parley/blocks-everywhere: "on"
 # `helm template` generates new keys every time. The API server must refuse them.
 immutable: true
 data:

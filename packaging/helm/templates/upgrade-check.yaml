@@ -63,15 +63,8 @@ spec:
                 {{- include "parley.seedOptions" . }}{{ if $cluster }} --node operator{{ end }} >/dev/null &&
                   install -m 600 /etc/parley/keys/token.key "$1/"
               }
-              init /data/new /etc/parley/new && parley config check /data/new/cluster.conf >/tmp/checked ||
+              init /data/new /etc/parley/new && parley config check /data/new/cluster.conf ||
                 refuse "the new config or keys are invalid" Upgrading
-              cat /tmp/checked
-              # This chart writes some changed defaults into the config, so only the running one yields their notes.
-              if (init /data/old $running && parley config check /data/old/cluster.conf) 2>/dev/null |
-                grep '^note:   ' | grep -vxFf /tmp/checked >/tmp/notes; then
-                echo "note: these changes also affect the running config:"
-                cat /tmp/notes
-              fi
               for setting in media.s3_key_file media.s3_ref_key_file backup.s3_key_file; do
                 file=$(parley config get /data/new/cluster.conf $setting)
                 [ -z "$file" ] || [ -r "$file" ] || refuse "$setting is $file, which cannot be read" Upgrading

@@ -272,15 +272,6 @@ test("the archive's key is created once, and outlives the release", async () => 
   assert.equal(await key(), first);
 });
 
-test('an upgrade gives the Secret of an earlier chart the annotations that the chart of 1.5.0 reads', async () => {
-  const days = () => kubectl('get secret trash-parley-keys -o jsonpath={.metadata.annotations.parley/trash-days}');
-  await helm('install', 'trash', { mode: 'single' });
-  assert.equal(await days(), '35');
-  await kubectl('annotate secret trash-parley-keys parley/trash-days-');
-  await helm('upgrade', 'trash', { mode: 'single' });
-  assert.equal(await days(), '35');
-});
-
 test('a restored volume outlives its job, a new volume size and the release', async () => {
   await kubectl('create secret generic own-keys --from-literal hash.key=0');
   await helm('install', 'new', { ...options, restore });

@@ -4,27 +4,19 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../../lib/cluster.mjs';
-import { changedSettings, printedSettings } from '../../lib/settings.mjs';
+import { changedSettings } from '../../lib/settings.mjs';
 import { version } from '../../lib/versions.mjs';
 import { chart, tool } from '../chart.mjs';
 
 const { binary: previous, skip } = version('previous');
-const SAFE_VALUES = {
-  'edge.auto_admin_port': 'off',
-  'edge.token_require_app_claim': 'on',
-  'store.blocks_everywhere': 'on',
-  'store.guests_inherit_last': 'on',
-};
-// The previous chart left this default too. Writing the new one would hide the note of `config check` about the
-// bucket's CORS rule, without which uploads fail after the upgrade.
-const UNWRITTEN = ['media.s3_write_once'];
+process.env.PARLEY_CLUSTER_HASH_KEY = 'a'.repeat(32); // as in a pod
 
 /** Renders the chart, and returns the path of its cluster.conf. */
 async function renderConfig(values, ...flags) {
   const command = ['helm', 'template', 'chat', chart, '-f', '-', '-s', 'templates/config.yaml', ...flags];
   const [, text] = /^ {2}cluster\.conf: \|\n((?: {4}.*\n)+)/m.exec(await tool(command, values));
   const file = join(tempDir('chart'), 'cluster.conf');
-  writeFileSync(file, text.replace(/^ {4}/gm, '').replace(/^cluster\n/m, `$&    hash_key = ${'a'.repeat(32)}\n`));
+  writeFileSync(file, text.replace(/^ {4}/gm, ''));
   return file;
 }
 
@@ -34,11 +26,7 @@ for (const mode of ['single', 'cluster']) {
       test(`${mode} ${existingSecret || 'generated'} keys ${flags}`, async (t) => {
         const file = await renderConfig({ mode, keys: { existingSecret } }, ...flags);
         assert.deepEqual(changedSettings(file), []);
-        await t.test('in the previous release', { skip }, () => {
-          assert.deepEqual(changedSettings(file, previous), UNWRITTEN);
-          const effective = printedSettings(previous, 'show', file);
-          for (const [name, value] of Object.entries(SAFE_VALUES)) assert.equal(effective[name], value, name);
-        });
+        await t.test('in the previous release', { skip }, () => assert.deepEqual(changedSettings(file, previous), []));
       });
     }
   }

@@ -24,10 +24,10 @@ const backup = { enabled: true, existingClaim: 'backups', keep: 1 };
 const upgradeCheck = { enabled: true };
 const backend = tempDir('backend'); // has the token key
 
-async function install(t, name, values, secrets, omitted) {
+async function install(t, name, values, secrets) {
   const release = new Release(name, secrets);
   t.after(() => release.stop());
-  await release.apply(values, omitted);
+  await release.apply(values);
   writeFileSync(
     join(backend, 'token.key'),
     release.secrets.find(({ data }) => data['token.key']).data['token.key'],
@@ -307,25 +307,23 @@ for (const mode of ['single', 'cluster']) {
     ['hash.key', 'token.key', 'node.seed'].map((name) => [name, btoa('3'.repeat(name === 'hash.key' ? 32 : 64))]),
   );
   const secrets = [{ kind: 'Secret', metadata: { name: 'keys' }, data }];
-  const installAt = (t, name, tag, omitted) =>
-    install(t, `parley-${name}-${mode}`, { ...values, image: { tag } }, secrets, omitted);
+  const installAt = (t, name, tag) => install(t, `parley-${name}-${mode}`, { ...values, image: { tag } }, secrets);
 
   test(`the upgrade check passes the previous release in the mode ${mode}`, async (t) => {
-    // The previous chart lacks this setting, for which changed_defaults.c has a note.
-    const release = await installAt(t, 'previous', previousCommit(), ['reactions']);
+    const release = await installAt(t, 'previous', previousCommit());
     const { chat } = await request(release, 'send', { to: 'bob', body: 'kept', client_msg_id: 'first' });
     await release.apply(values);
-    assert.match(release.checkLog, /edge.reactions: now emoji.*passed: (all nodes are up|the data has level)/s);
+    assert.match(release.checkLog, /passed: (all nodes are up|the data has level)/);
     assert.equal((await request(release, 'history', { chat })).messages.at(-1).body, 'kept');
     assert.match(await eventually(release, 'cluster finalize'), new RegExp(`at level ${numbers().level}`));
   });
 
-  test(`the upgrade check refuses release 1.4.0 in the mode ${mode}`, async (t) => {
-    const release = await installAt(t, 'older', '5ab93400', ['blocks_everywhere', 'moderation_urls']);
+  test(`the upgrade check refuses release 1.5.0 in the mode ${mode}`, async (t) => {
+    const release = await installAt(t, 'older', '0395aaea');
     const pods = [...release.pods.values()];
     await assert.rejects(
       release.apply(values),
-      /upgrade refused: the (data has level 14|cluster is too old).*Older releases/s,
+      /upgrade refused: the (data has level 15|cluster is too old).*Older releases/s,
     );
     assert.ok(pods.every((pod) => release.pods.get(pod.name) === pod));
   });
