@@ -10,7 +10,7 @@ import { parley, tempDir } from './cluster.mjs';
  * @param {{ from?: string, isActive?: boolean, pid?: number }} [options] `from` is the installed version, or '' if there
  *   is none. `pid` is the server's process.
  */
-export function runPostinst(data, { from = '1.5.0', isActive = true, pid = 0 } = {}) {
+export function runPostinst(data, { from = '2.0.0', isActive = true, pid = 0 } = {}) {
   const bin = tempDir('postinst');
   const stub = (name, body) => writeFileSync(join(bin, name), `#!/bin/sh\n${body}\n`, { mode: 0o755 });
   stub('systemd-sysusers', '');
@@ -24,5 +24,5 @@ export function runPostinst(data, { from = '1.5.0', isActive = true, pid = 0 } =
     env: { ...process.env, PATH: `${bin}:${process.env.PATH}` },
   });
   assert.equal(status, 0, stderr);
-  return { restarted: stdout.includes('restart parley.service'), notes: stdout.match(/^note: .*/gm) ?? [], stderr };
+  return { restarted: stdout.includes('restart parley.service'), stderr };
 }

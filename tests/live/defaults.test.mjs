@@ -65,7 +65,7 @@ test('an unsafe value of a retired setting is logged and fails the check, but st
   const { status, stderr } = check(server);
   assert.equal(status, 1);
   for (const text of [stderr, server.log]) {
-    assert.deepEqual(text.match(/[\w.]+(?=: this setting is retired.* Change its value to 'on')/g), [
+    assert.deepEqual(text.match(/[\w.]+(?=: this setting is retired.* Remove it)/g), [
       'store.blocks_everywhere',
       'guests_inherit_last',
       'blocks_everywhere',

@@ -10,9 +10,7 @@ test('an upgrade restarts a server whose level allows it, and no other', async (
   const data = tempDir('serve');
   const server = await startServer({ data });
   try {
-    const { notes, ...upgrade } = runPostinst(data);
-    assert.deepEqual(upgrade, { restarted: true, stderr: '' });
-    assert.match(notes.join('\n'), /edge.reactions: now emoji/); // from changed_defaults.c
+    assert.deepEqual(runPostinst(data), { restarted: true, stderr: '' });
     assert.equal(runPostinst(data, { from: '' }).restarted, false);
   } finally {
     await server.stop();
@@ -20,7 +18,7 @@ test('an upgrade restarts a server whose level allows it, and no other', async (
   const { restarted, stderr } = runPostinst(data);
   assert.equal(restarted, false);
   assert.match(stderr, /no store reports the cluster's level.*was not restarted.*Back up first/s);
-  assert.deepEqual(runPostinst(data, { isActive: false }), { restarted: false, notes: [], stderr: '' });
+  assert.deepEqual(runPostinst(data, { isActive: false }), { restarted: false, stderr: '' });
 });
 
 test('an upgrade does not restart a server whose config or variables fail the check', async (t) => {
