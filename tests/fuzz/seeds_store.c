@@ -22,7 +22,6 @@ void seeds_empty_stores(mesh_buf *out)
 {
     Mesh__Replica word = MESH__REPLICA__INIT;
     word.state = MESH__REPLICA_STATE__REPLICA_EMPTY;
-    word.level = STORE_GROUP_LEVEL;
     chunk_replica(out, "\1", &word);
     chunk_replica(out, "\2", &word);
 }
@@ -45,7 +44,6 @@ void seeds_replicas(mesh_buf *out)
     seeds_empty_stores(out);
     word.state = MESH__REPLICA_STATE__REPLICA_JOINING;
     word.raft_id = 2;
-    word.level = STORE_GROUP_LEVEL;
     word.asks = 1;
     chunk_replica(out, "\101", &word);
     chunk_hold(out, "\1", 1);
@@ -93,7 +91,6 @@ void seeds_followers(mesh_buf *out)
     word.raft_id = 2;
     word.term = 3;
     word.last_index = 10;
-    word.level = STORE_GROUP_LEVEL;
     word.asks = 1;
     chunk_replica(out, "\1", &word);
     word.no_vote = 1;
@@ -204,7 +201,6 @@ void seeds_states(const char *dir, mesh_buf *out)
         body.session = 9;
         body.chunk = i;
         body.index = 7;
-        body.window = 4;
         body.rows = (ProtobufCBinaryData){ rows.size, rows.data };
         body.last = i == 2;
         MESH_MSG(msg, STATE_CHUNK, state_chunk, &body);

@@ -172,13 +172,9 @@ test('--in-flight skips the messages that the cluster has no time for', async ()
   assert.equal(scheduled + skipped, 30000);
   assert.match((await load('direct --in-flight 5 --find-max')).err, /cannot be combined with --in-flight/);
 
-  const [current, old] = ['current', 'old'].map((name) => join(tempDir('load'), name));
-  writeFileSync(current, JSON.stringify(result));
-  writeFileSync(
-    old,
-    JSON.stringify(result, (key, value) => (['skipped', 'in_flight'].includes(key) ? undefined : value)),
-  );
-  assert.match((await load(`merge ${current} ${old}`)).out, new RegExp(`skipped +${skipped}, to keep at most 1 `));
+  const file = join(tempDir('load'), 'result');
+  writeFileSync(file, JSON.stringify(result));
+  assert.match((await load(`merge ${file}`)).out, new RegExp(`skipped +${skipped}, to keep at most 1 `));
 });
 
 test('--find-max lowers a rate that misses the thresholds', async () => {

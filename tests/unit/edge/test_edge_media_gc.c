@@ -19,9 +19,9 @@ typedef struct place {
     edge_media *media;
     edge_media_gc *keep;
     uv_loop_t uv;
-    Mesh__OwnerState ownership; /* what shard 0 responds */
-    Mesh__RetentionPeriod *period;
-    bool found; /* of the last check */
+    Mesh__OwnerState ownership;    /* what shard 0 responds */
+    Mesh__RetentionPeriod *period; /* if NULL, the edge's proposal takes effect */
+    bool found;                    /* of the last check */
 } place;
 
 static void end(void *arg)
@@ -83,7 +83,9 @@ static bool give_verdict(world *w, place *p, mesh_time now)
     }
     Mesh__OwnerVerdict verdict = MESH__OWNER_VERDICT__INIT;
     verdict.state = p->ownership;
-    verdict.period = p->period;
+    Mesh__RetentionPeriod proposed = MESH__RETENTION_PERIOD__INIT;
+    proposed.days = w->sent[0].msg->owner_check->keep_days;
+    verdict.period = p->period != NULL ? p->period : &proposed;
     p->found = w->sent[0].msg->owner_check->found;
     MESH_MSG(msg, OWNER_VERDICT, owner_verdict, &verdict);
     msg.corr = w->sent[0].msg->corr;

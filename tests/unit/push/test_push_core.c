@@ -221,7 +221,6 @@ TEST(wait_doubles_for_a_failing_device_while_others_succeed)
     push_fixture *f = push_fixture_new();
     f->targets[0].platform = WEB;
     f->targets[0].endpoint = endpoint;
-    f->job.tracks_failures = true;
     for (uint32_t failures = 1; failures < 40; failures++) {
         f->devices[0].failures = failures;
         const Mesh__PushFate *fate = fail_with(f, &(mesh_http_reply){ .status = 500 });
@@ -234,18 +233,14 @@ TEST(wait_doubles_for_a_failing_device_while_others_succeed)
 TEST(new_message_may_end_a_hold_unless_the_service_asked_for_it)
 {
     push_fixture *f = push_fixture_new();
-    f->job.tracks_failures = true;
     assert_true(fail_with(f, &(mesh_http_reply){ .status = 500 })->until_new_message);
     assert_false(fail_with(f, &(mesh_http_reply){ .status = 429 })->until_new_message);
     assert_false(fail_with(f, &(mesh_http_reply){ .status = 503, .retry_after = "30" })->until_new_message);
 }
 
-TEST(failure_is_not_counted_for_an_outage_or_before_the_upgrade_is_finalized)
+TEST(failure_is_not_counted_for_an_outage)
 {
     push_fixture *f = push_fixture_new();
-    const Mesh__PushFate *fate = fail_with(f, &(mesh_http_reply){ .status = 500 });
-    assert_false(fate->failed || fate->until_new_message);
-    f->job.tracks_failures = true;
     assert_false(fail_with(f, &(mesh_http_reply){ .status = 403, .body = text(bad_key) })->failed);
 }
 

@@ -27,15 +27,3 @@ TEST(the_mark_needs_an_archiver_that_holds_the_log_and_survives_a_restart)
     assert_true(was_archived_after_report(r, 0));
     fixture_destroy(r);
 }
-
-TEST(the_mark_is_logged_only_after_finalize)
-{
-    fixture_at_level(STORE_GROUP_LEVEL_V1_5);
-    harness *r = fixture_ready();
-    const uint64_t applied = r->core->fsm->applied;
-    assert_false(was_archived_after_report(r, 1));
-    assert_int_equal(r->core->fsm->applied, applied);
-    fixture_raise_level(r, STORE_GROUP_LEVEL_V2);
-    assert_true(was_archived_after_report(r, 1));
-    fixture_destroy(r);
-}

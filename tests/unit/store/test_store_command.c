@@ -62,7 +62,6 @@ static void announce_and_lead(group *g, const mesh_conf *conf, size_t who, uint6
     msg.shard = SHARD;
     msg.raft_id = id;
     msg.state = state;
-    msg.level = STORE_GROUP_LEVEL;
     store_group_up(stores, (mesh_peer)who, 1);
     assert_int_equal(store_group_receive(stores, (mesh_peer)who, &msg), MESH_OK);
     for (int i = 0; i < 2000; i++) {

@@ -252,20 +252,13 @@ static void make_key(world *w, char key[EDGE_API_KEY_MAX + 1])
     edge_core_set_api_keys(w->core, &keys);
 }
 
-EDGE_TEST(pong_lists_the_key_features_of_the_level_or_all_without_a_ring)
+EDGE_TEST(pong_lists_the_key_features)
 {
     world *w = *state;
     char key[EDGE_API_KEY_MAX + 1];
     make_key(w, key);
     call(w, 1, "ping", "", key);
     expect_reply(w, 1, 200, "\"delete_messages\",\"erase_chats\"]");
-    edge_lower_level(w, STORE_GROUP_LEVEL_V2 - 1);
-    call(w, 2, "ping", "", key);
-    expect_reply(w, 2, 200, "\"delete_messages\"]");
-    mesh_ring_destroy(&w->core->ring);
-    w->core->ring = mesh_ring_new(w->conf);
-    call(w, 3, "ping", "", key);
-    expect_reply(w, 3, 200, "\"delete_messages\",\"erase_chats\"]");
 }
 
 EDGE_TEST(message_has_the_current_name_of_its_sender)

@@ -163,7 +163,7 @@ EDGE_TEST(edge_tracks_whether_the_user_hides_last_seen)
     assert_string_equal(read_output(w, id), "");
 }
 
-EDGE_TEST(a_list_of_changed_fields_is_dropped_until_the_upgrade_is_finalized)
+EDGE_TEST(a_status_passes_on_only_its_changed_fields)
 {
     static const char frame[] = "\"status\",\"show\":\"busy\",\"text\":\"known\",\"changed\":[\"show\"]";
     world *w = *state;
@@ -172,11 +172,6 @@ EDGE_TEST(a_list_of_changed_fields_is_dropped_until_the_upgrade_is_finalized)
     assert_true(set->changed->show);
     assert_false(set->changed->text);
     assert_string_equal(set->status->text, "");
-
-    edge_lower_level(w, STORE_GROUP_LEVEL_MIN);
-    set = request_change(w, id, frame);
-    assert_null(set->changed);
-    assert_string_equal(set->status->text, "known");
 }
 
 /* ---- invalid input ---- */

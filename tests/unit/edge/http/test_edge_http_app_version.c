@@ -11,7 +11,6 @@
 #define OURS MESH_VERSION "+app.aaaaaaaa"
 #define OTHER_BUILD MESH_VERSION "+app.bbbbbbbb"
 #define OTHER_RELEASE MESH_VERSION "1+app.aaaaaaaa"
-#define OLD_PAGE "<body>\n  <p id=\"loading\" class=\"late loading\">parley</p>\n</body>\n"
 
 typedef struct world {
     char root[32];
@@ -44,14 +43,14 @@ static void put_file(const char *dir, const char *name, const char *text)
     assert_int_equal(mesh_file_write(path, 0600, (mesh_slice){ (const uint8_t *)text, strlen(text) }), MESH_OK);
 }
 
-/* Creates a directory with this index.html and, unless it is NULL, this version file. */
-static const char *new_dir(world *w, const char *page, const char *version)
+/* Creates a directory with an index.html and, unless it is NULL, this version file. */
+static const char *new_dir(world *w, const char *version)
 {
     char dir[sizeof w->dirs[0]];
     assert_true(w->n_dirs < sizeof w->dirs / sizeof *w->dirs);
     snprintf(dir, sizeof dir, "%s/%u", w->root, (unsigned)w->n_dirs);
     assert_int_equal(mesh_file_make_dirs(dir), MESH_OK);
-    put_file(dir, "index.html", page);
+    put_file(dir, "index.html", "<title>parley</title>");
     if (version != NULL) {
         put_file(dir, "+version", version);
     }
@@ -67,35 +66,25 @@ static bool differs(world *w, const char *web_dir, const char *bundled_dir)
 TEST_WITH(bundled_app_and_its_copies_match, setup, teardown)
 {
     world *w = *state;
-    const char *bundled = new_dir(w, OLD_PAGE, OURS "\n");
+    const char *bundled = new_dir(w, OURS "\n");
     assert_false(differs(w, bundled, bundled));
-    assert_false(differs(w, new_dir(w, OLD_PAGE, OURS "\r\n"), bundled));
+    assert_false(differs(w, new_dir(w, OURS "\r\n"), bundled));
 }
 
 TEST_WITH(another_build_of_the_same_release_differs, setup, teardown)
 {
     world *w = *state;
-    const char *bundled = new_dir(w, OLD_PAGE, OURS "\n");
-    assert_true(differs(w, new_dir(w, OLD_PAGE, OTHER_BUILD "\n"), bundled));
+    const char *bundled = new_dir(w, OURS "\n");
+    assert_true(differs(w, new_dir(w, OTHER_BUILD "\n"), bundled));
     assert_string_equal(w->result.app, OTHER_BUILD);
     assert_string_equal(w->result.server, OURS);
     assert_non_null(strstr(w->result.advice, bundled));
 }
 
-TEST_WITH(app_without_a_version_file_is_recognized_by_its_page, setup, teardown)
-{
-    world *w = *state;
-    const char *old = new_dir(w, OLD_PAGE, NULL);
-    assert_true(differs(w, old, new_dir(w, OLD_PAGE, OURS "\n")));
-    assert_string_equal(w->result.app, "1.2.0 or earlier");
-    assert_true(differs(w, old, ""));
-    assert_true(differs(w, old, old));
-}
-
 TEST_WITH(without_a_bundled_app_of_this_release_only_releases_are_compared, setup, teardown)
 {
     world *w = *state;
-    const char *same = new_dir(w, OLD_PAGE, OTHER_BUILD "\n"), *other = new_dir(w, OLD_PAGE, OTHER_RELEASE "\n");
+    const char *same = new_dir(w, OTHER_BUILD "\n"), *other = new_dir(w, OTHER_RELEASE "\n");
     assert_false(differs(w, same, ""));
     assert_false(differs(w, same, other));
     assert_true(differs(w, other, ""));
@@ -109,9 +98,9 @@ TEST_WITH(other_pages_and_missing_directories_never_differ, setup, teardown)
     world *w = *state;
     char too_long[EDGE_HTTP_APP_VERSION_SIZE + 1] = { 0 };
     memset(too_long, '1', EDGE_HTTP_APP_VERSION_SIZE);
-    const char *bundled = new_dir(w, OLD_PAGE, OURS "\n");
-    assert_false(differs(w, new_dir(w, "<title>parley</title>", NULL), bundled));
-    assert_false(differs(w, new_dir(w, "", too_long), bundled));
+    const char *bundled = new_dir(w, OURS "\n");
+    assert_false(differs(w, new_dir(w, NULL), bundled));
+    assert_false(differs(w, new_dir(w, too_long), bundled));
     assert_false(differs(w, w->root, bundled));
     assert_false(differs(w, "", bundled));
     assert_false(differs(w, "", ""));

@@ -13,7 +13,7 @@
 /* Chat i has the ID "c%03u", and is at position i of the user's list. */
 typedef struct stores {
     bool is_mixed;   /* the chats differ in length and matches, and some are missing or cold */
-    bool is_old;     /* a list by ID has one chat, as in release 1.5.0 */
+    bool is_serial;  /* a list by ID has one chat */
     bool is_reverse; /* the responses of a round trip arrive in reverse order */
     size_t body_bytes;
     size_t trips, reads, most_parallel;
@@ -43,7 +43,7 @@ static Mesh__UserChatPage *list_chats(world *w, const stores *st, const Mesh__Us
     if (ask->after[0] != '\0') {
         i = number_of(ask->after) + 1;
     }
-    for (; i < CHATS && page->n_chats < (st->is_old ? 1 : ask->limit); i++) {
+    for (; i < CHATS && page->n_chats < (st->is_serial ? 1 : ask->limit); i++) {
         Mesh__HeadAsk *chat = page->chats[page->n_chats++] = mesh_arena_alloc(w->arena, sizeof *chat);
         mesh__head_ask__init(chat);
         chat->chat = mesh_arena_alloc(w->arena, MESH_QID_MAX);
@@ -52,7 +52,6 @@ static Mesh__UserChatPage *list_chats(world *w, const stores *st, const Mesh__Us
     }
     page->head = CHATS;
     page->has_more = i < CHATS;
-    page->has_records = ask->by_id;
     return page;
 }
 
@@ -398,7 +397,7 @@ EDGE_TEST(export_has_the_pages_and_cursors_of_a_serial_export)
     for (unsigned variant = 0; variant < 4; variant++) {
         stores parallel = { .is_mixed = variant >= 2, .is_reverse = variant % 2 == 1, .body_bytes = 10 };
         stores serial = parallel;
-        serial.is_old = true;
+        serial.is_serial = true;
         mesh_buf expected = export_all(w, &serial);
         mesh_buf pages = export_all(w, &parallel);
         assert_same_pages(&pages, &expected);

@@ -102,16 +102,18 @@ TEST(operator_can_apply_only_the_pending_period)
     fixture_destroy(r);
 }
 
-TEST(setting_applies_at_once_until_finalize_records_it)
+TEST(setting_applies_at_once_at_the_first_start_on_older_data)
 {
     fixture_at_level(STORE_GROUP_LEVEL_V1_5);
     harness *r = with_history();
-    fixture_configure_keep_days(r, "3");
+    fixture_close(r);
+    assert_int_equal(mesh_conf_set(r->conf, "store.keep_days", "3"), MESH_OK);
+    fixture_at_level(STORE_GROUP_LEVEL_MIN);
+    fixture_open(r);
+    fixture_run(r);
+    assert_period(r, MESSAGES, 3, 0);
     fixture_pass_hours(r, 1);
     assert_false(has_history(r));
-    assert_period(r, MESSAGES, 0, 0);
-    fixture_raise_level(r, STORE_GROUP_LEVEL_V2);
-    assert_period(r, MESSAGES, 3, 0);
     fixture_destroy(r);
 }
 

@@ -136,15 +136,6 @@ TEST(held_device_is_retried_after_a_job_for_another_device)
     fixture_destroy(r);
 }
 
-TEST(failures_are_not_requested_before_the_upgrade_is_finalized)
-{
-    fixture_at_level(STORE_GROUP_LEVEL_V2 - 1);
-    harness *r = fixture_with_phone();
-    fixture_send_direct(r, "ann", "bob", "one");
-    assert_false(fixture_wait_job(r, SOON, NULL)->push_job->tracks_failures);
-    fixture_destroy(r);
-}
-
 TEST(job_without_a_response_is_retried)
 {
     harness *r = fixture_with_phone();

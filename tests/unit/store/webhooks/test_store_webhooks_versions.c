@@ -144,9 +144,9 @@ TEST(versions_keep_their_place_among_other_events)
     fixture_destroy(r);
 }
 
-TEST(nothing_is_copied_before_the_upgrade_is_finalized)
+TEST(nothing_is_copied_below_level_16)
 {
-    fixture_at_level(STORE_GROUP_LEVEL_MIN);
+    fixture_at_level(STORE_GROUP_LEVEL_V1_5);
     harness *r = with_group("message versions");
     begin_outage(r);
     edit_price(r);

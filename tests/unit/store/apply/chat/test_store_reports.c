@@ -119,7 +119,7 @@ TEST(reports_of_level_9_count_toward_a_share_after_the_upgrade)
     while (seq < 2 + MESH_REPORTS_SHARE) {
         ASSERT_KIND(report(r, "bob", "g1", seq++, ""), DONE);
     }
-    fixture_raise_level(r, STORE_GROUP_LEVEL_MIN);
+    fixture_raise_level(r, STORE_GROUP_LEVEL_V1_5);
     ASSERT_KIND(report(r, "bob", "g1", 2, "a retry"), DONE);
     ASSERT_FAULT(report(r, "bob", "g1", seq, ""), FAULT_INVALID);
     ASSERT_KIND(report(r, "ann", "g1", seq + 1, ""), DONE);
