@@ -48,8 +48,12 @@ ifeq ($(filter release,$(MODE))$(strip $(USER_FLAGS)),)
 WERROR ?= $(shell $(CC) -dumpmachine | grep -q ^x86_64 && $(CC) -dumpfullversion 2>/dev/null | grep -c '^16\.2\.')
 endif
 WARN := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes $(if $(filter 1,$(WERROR)),-Werror)
-HARDEN := -fstack-protector-strong -fPIE
-CFLAGS_release := -O2 -g -fno-plt $(if $(findstring _FORTIFY_SOURCE,$(USER_FLAGS)),,-D_FORTIFY_SOURCE=2)
+# With the release mode's other flags, these make up gcc's -fhardened, which gcc 12, clang and some processors lack.
+if_supported = $(shell $(CC) -Werror $(1) -fsyntax-only -xc /dev/null >/dev/null 2>&1 && echo $(1))
+HARDEN_release := -fstack-clash-protection -fcf-protection=full -mbranch-protection=standard -ftrivial-auto-var-init=zero
+HARDEN := -fstack-protector-strong -fPIE $(foreach flag,$(HARDEN_$(MODE)),$(call if_supported,$(flag)))
+HARDEN := $(strip $(HARDEN))
+CFLAGS_release := -O2 -g -fno-plt $(if $(findstring _FORTIFY_SOURCE,$(USER_FLAGS)),,-D_FORTIFY_SOURCE=3)
 # -g1 is enough for stack traces and builds faster. For a debugger, add `DEBUG=-g`.
 DEBUG ?= -g1
 # Without sanitizers or link-time optimization: the quickest way to build and run all tests.

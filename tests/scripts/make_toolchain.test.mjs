@@ -49,8 +49,17 @@ test("the caller's flags reach every compilation and dynamic link, from the envi
 
 test("a distribution's flags do not disable assertions, redefine a macro or expose the library's symbols", () => {
   assert.match(compilation('CFLAGS=-DNDEBUG'), /-DNDEBUG -UNDEBUG/);
-  assert.deepEqual(compilation('CPPFLAGS=-D_FORTIFY_SOURCE=3').match(/FORTIFY_SOURCE=\d/g), ['FORTIFY_SOURCE=3']);
+  assert.deepEqual(compilation('CPPFLAGS=-D_FORTIFY_SOURCE=2').match(/FORTIFY_SOURCE=\d/g), ['FORTIFY_SOURCE=2']);
   assert.doesNotMatch(commands(['CFLAGS=-flto=auto', `${dir}/pic/mesh/base/buf.o`])[0], /-flto/);
+});
+
+test('the release build has the hardening flags that its compiler supports', () => {
+  const flags = ['-D_FORTIFY_SOURCE=3', '-fstack-clash-protection', '-ftrivial-auto-var-init=zero'];
+  for (const line of [compilation(), commands([`${dir}/pic/mesh/base/buf.o`])[0]]) {
+    for (const flag of flags) assert.ok(line.includes(` ${flag} `), flag);
+    assert.equal(line.includes(' -fcf-protection=full '), process.arch === 'x64');
+    assert.equal(line.includes(' -mbranch-protection=standard '), process.arch === 'arm64');
+  }
 });
 
 test("the tarball's launcher starts if LDFLAGS has a library path", () => {
