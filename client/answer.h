@@ -28,9 +28,9 @@ void client_answer_close(client_answer *a);
 
 /* Parses the next bytes from the connection. Returns MESH_OK once the response is complete, MESH_AGAIN if more input is
  * needed, MESH_TOO_BIG or MESH_MALFORMED. */
-MESH_MUST mesh_err client_answer_take(client_answer *a, mesh_slice bytes);
+mesh_err client_answer_take(client_answer *a, mesh_slice bytes);
 /* Signals the end of the connection, which completes a response that has no declared length. Returns MESH_CLOSED if the
  * response is incomplete. */
-MESH_MUST mesh_err client_answer_end(client_answer *a);
+mesh_err client_answer_end(client_answer *a);
 
 #endif

@@ -21,15 +21,15 @@ void client_frame_put(mesh_buf *out, const Client__Request *request);
 
 /* Unpacks the next event and advances `rest` past it. *event_p is allocated in the arena. Returns MESH_AGAIN if `rest`
  * is empty, or MESH_MALFORMED. */
-MESH_MUST mesh_err client_frame_next(mesh_slice *rest, mesh_arena *arena, Client__Event **event_p);
+mesh_err client_frame_next(mesh_slice *rest, mesh_arena *arena, Client__Event **event_p);
 
 /* Unpacks only the last event of a message. Returns the same errors as client_frame_next. */
-MESH_MUST mesh_err client_frame_last(mesh_slice bytes, mesh_arena *arena, Client__Event **event_p);
+mesh_err client_frame_last(mesh_slice bytes, mesh_arena *arena, Client__Event **event_p);
 
 /* Unpacks the next request from the output of client_frame_put and advances `rest` past it. *frame_p is the whole frame
  * and points into `rest`; *request_p is allocated in the arena. Returns the same errors as client_frame_next. */
-MESH_MUST mesh_err client_frame_next_request(mesh_slice *rest, mesh_arena *arena, mesh_slice *frame_p,
-                                             Client__Request **request_p);
+mesh_err client_frame_next_request(mesh_slice *rest, mesh_arena *arena, mesh_slice *frame_p,
+                                   Client__Request **request_p);
 
 /* Returns how many bytes from the start of `bytes` to send as one WebSocket message. The message holds whole frames,
  * and is limited to `frames` frames and `soft` bytes. If the first frame alone exceeds `soft`, that frame is the whole

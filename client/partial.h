@@ -12,7 +12,7 @@
 /* Appends a fragment to the message in `in`. After the last fragment, *whole_p is the message. It points into `in`, or
  * into `piece` if there was only one fragment, and is valid until the next call. Returns MESH_AGAIN if more fragments
  * are needed, or MESH_TOO_BIG above CLIENT_MESSAGE_MAX. */
-MESH_MUST mesh_err client_partial_put(mesh_buf *in, mesh_slice piece, bool last, mesh_slice *whole_p);
+mesh_err client_partial_put(mesh_buf *in, mesh_slice piece, bool last, mesh_slice *whole_p);
 void client_partial_clear(mesh_buf *in); /* resets `in` for the next message */
 
 #endif

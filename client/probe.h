@@ -10,7 +10,7 @@
  * returns MESH_CLOSED (timeout or process shutdown), MESH_DENIED (rejected permanently), MESH_AGAIN (at once, if the
  * token's tenant is suspended) or MESH_IO (sockets could not be set up). Once the edge is reachable, the probe calls
  * the optional give_up callback repeatedly. If give_up returns true, the probe ends with MESH_CLOSED. */
-MESH_MUST mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms, bool (*give_up)(void),
-                                char *why, size_t why_size);
+mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms, bool (*give_up)(void), char *why,
+                      size_t why_size);
 
 #endif

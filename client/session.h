@@ -157,23 +157,20 @@ void client_session_destroy(client_session **s_p);
 /* ---- API for the application ---- */
 /* Queues a copy of the request and sets its `id`. If id_p is not NULL, it receives the ID, which identifies the
  * response. Returns MESH_FULL if CLIENT_REQUESTS_MAX requests are pending, or MESH_CLOSED if the session is stopped. */
-MESH_MUST mesh_err client_session_request(client_session *s, Client__Request *request, uint64_t *id_p);
+mesh_err client_session_request(client_session *s, Client__Request *request, uint64_t *id_p);
 /* Sends text to a chat or to a user; exactly one of `chat` and `to` must be NULL. content_type may be NULL. Returns the
  * same errors as client_session_request. */
-MESH_MUST mesh_err client_session_send(client_session *s, const char *chat, const char *to, const char *content_type,
-                                       const char *body, uint64_t *id_p);
+mesh_err client_session_send(client_session *s, const char *chat, const char *to, const char *content_type,
+                             const char *body, uint64_t *id_p);
 /* Edit, delete, react to or pin message `seq`. Each change adds an entry to the chat. They return the same errors as
  * client_session_request. */
-MESH_MUST mesh_err client_session_edit(client_session *s, const char *chat, uint64_t seq, const char *text,
-                                       uint64_t *id_p);
-MESH_MUST mesh_err client_session_delete(client_session *s, const char *chat, uint64_t seq, bool for_me,
-                                         uint64_t *id_p);
-MESH_MUST mesh_err client_session_react(client_session *s, const char *chat, uint64_t seq, const char *reaction,
-                                        bool off, uint64_t *id_p);
-MESH_MUST mesh_err client_session_pin(client_session *s, const char *chat, uint64_t seq, bool off, uint64_t *id_p);
+mesh_err client_session_edit(client_session *s, const char *chat, uint64_t seq, const char *text, uint64_t *id_p);
+mesh_err client_session_delete(client_session *s, const char *chat, uint64_t seq, bool for_me, uint64_t *id_p);
+mesh_err client_session_react(client_session *s, const char *chat, uint64_t seq, const char *reaction, bool off,
+                              uint64_t *id_p);
+mesh_err client_session_pin(client_session *s, const char *chat, uint64_t seq, bool off, uint64_t *id_p);
 /* Sends text as a reply to message reply_to. Returns the same errors as client_session_request. */
-MESH_MUST mesh_err client_session_reply(client_session *s, const char *chat, uint64_t reply_to, const char *text,
-                                        uint64_t *id_p);
+mesh_err client_session_reply(client_session *s, const char *chat, uint64_t reply_to, const char *text, uint64_t *id_p);
 /* Marks a chat as open, or as closed if `off` is set. Open chats are restored after each reconnect. */
 void client_session_focus(client_session *s, const char *chat, bool off);
 /* Opens a channel and delivers its entries after seq `after`. If `after` is 0, delivery starts with the next post, as

@@ -23,7 +23,7 @@ typedef struct client_conn client_conn;     /* one session and its connection, i
 /* Creates the driver. `loop` must outlive it. `files` is the highest number of sockets. If it is 0, the driver writes
  * nothing to standard error, which suits a library that runs one session inside another program. Returns MESH_IO if
  * libwebsockets cannot be initialized. */
-MESH_MUST mesh_err client_socket_new(uv_loop_t *loop, unsigned files, client_socket **cs_p);
+mesh_err client_socket_new(uv_loop_t *loop, unsigned files, client_socket **cs_p);
 /* Destroys the driver. All its connections must already be closed. Runs the loop briefly, so that the driver's libuv
  * handles can close. */
 void client_socket_destroy(client_socket **cs_p);

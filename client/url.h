@@ -15,7 +15,7 @@ typedef struct client_url {
 
 /* Parses ws://host[:port][/path] or wss://host[:port][/path]. The path defaults to /v1/ws, and the port to 80 or 443.
  * Returns MESH_MALFORMED if the URL is invalid. */
-MESH_MUST mesh_err client_url_parse(const char *text, client_url *out);
+mesh_err client_url_parse(const char *text, client_url *out);
 
 typedef struct client_host {
     char s[sizeof((client_url *)0)->host + 2];

@@ -47,19 +47,18 @@ typedef struct client_wire_handler {
 
 /* Creates the libwebsockets context that all connections of a loop share. `loop` and `handler` are borrowed. `files` is
  * the highest number of sockets, as in client_socket_new. Returns MESH_IO if libwebsockets cannot be initialized. */
-MESH_MUST mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_handler *handler,
-                                    client_wires **wires_p);
+mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_handler *handler, client_wires **wires_p);
 void client_wires_destroy(client_wires **wires_p); /* runs the loop briefly */
 
 /* Opens a WebSocket. `local` is the source address, or NULL for any. `arg` is passed to the callbacks. Returns MESH_IO
  * on an immediate failure, without calling the handler. */
-MESH_MUST mesh_err client_wire_open(client_wires *wires, const client_url *url, const char *local, void *arg,
-                                    client_wire **wire_p);
+mesh_err client_wire_open(client_wires *wires, const client_url *url, const char *local, void *arg,
+                          client_wire **wire_p);
 /* POSTs frames to url->path. *wire_p is the previous connection, or NULL. An idle connection is reused; any other is
  * dropped and replaced by a new one. `token` and `body` are copied, and an invalid token is omitted. On an immediate
  * failure, returns MESH_IO and sets *wire_p to NULL. */
-MESH_MUST mesh_err client_wire_post(client_wires *wires, const client_url *url, const char *local, const char *token,
-                                    mesh_slice body, void *arg, client_wire **wire_p);
+mesh_err client_wire_post(client_wires *wires, const client_url *url, const char *local, const char *token,
+                          mesh_slice body, void *arg, client_wire **wire_p);
 /* Disconnects without a closing handshake. Does nothing if *wire_p is NULL. */
 void client_wire_drop(client_wire **wire_p);
 

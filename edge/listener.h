@@ -41,8 +41,8 @@ size_t edge_listener_capacity(size_t files, bool tls);
 
 /* Opens the port. Returns MESH_CONFLICT if the port is in use, MESH_IO if the address is not local or binding is not
  * permitted, or an error from edge_tls_new. All errors are logged. */
-MESH_MUST mesh_err edge_listener_new(const edge_listener_conf *conf, const edge_http_conn_handler *handler, void *arg,
-                                     edge_listener **listener_p);
+mesh_err edge_listener_new(const edge_listener_conf *conf, const edge_http_conn_handler *handler, void *arg,
+                           edge_listener **listener_p);
 /* Destroys the listener. First call edge_listener_release for every socket that was handed off to a WebSocket or file
  * transfer. The libuv handles close in later loop iterations. */
 void edge_listener_destroy(edge_listener **listener_p);

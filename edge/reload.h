@@ -25,7 +25,7 @@ edge_reload *edge_reload_new(mesh_loop *loop, const mesh_conf *conf, edge_core *
 /* Call this after destroying the core and before destroying the loop. */
 void edge_reload_destroy(edge_reload **reload_p);
 /* Reloads the API keys. On an error (see edge_api_keys_read), the current keys are kept. */
-MESH_MUST mesh_err edge_reload_api_keys(edge_reload *reload);
+mesh_err edge_reload_api_keys(edge_reload *reload);
 /* Call this with the token of an HTTP request before the core authenticates it. If the token is an API key that is in
  * the file but not loaded yet, loads the file at once. Any other unknown key costs one stat call, and at most one read
  * per change of the file. It loads nothing, so it cannot make the edge use a partly written file. */

@@ -21,9 +21,8 @@ typedef struct evp_pkey_st push_pair; /* a key pair */
 push_pair *push_crypt_pair_new(void); /* generates a random key pair */
 /* These functions load a key pair from raw bytes or from PEM. They return MESH_MALFORMED if the input is not a P-256
  * key pair. */
-MESH_MUST mesh_err push_crypt_pair_load(const uint8_t secret[PUSH_SECRET], const uint8_t point[PUSH_POINT],
-                                        push_pair **pair_p);
-MESH_MUST mesh_err push_crypt_pair_read(mesh_slice pem, push_pair **pair_p);
+mesh_err push_crypt_pair_load(const uint8_t secret[PUSH_SECRET], const uint8_t point[PUSH_POINT], push_pair **pair_p);
+mesh_err push_crypt_pair_read(mesh_slice pem, push_pair **pair_p);
 void push_crypt_pair_write(const push_pair *pair, mesh_buf *pem); /* appends PKCS #8 PEM */
 void push_crypt_pair_point(const push_pair *pair, uint8_t point[PUSH_POINT]);
 void push_crypt_pair_destroy(push_pair **pair_p);
@@ -33,8 +32,8 @@ bool push_crypt_is_ca_file(const char *path); /* true for a readable, intact PEM
 
 /* These functions append the signature of `text` in the format of a JWT (RFC 7518, 3.3 and 3.4). They return
  * MESH_MALFORMED if `pem` is not a private key for the algorithm. */
-MESH_MUST mesh_err push_crypt_sign_rs256(mesh_slice pem, mesh_slice text, mesh_buf *out);
-MESH_MUST mesh_err push_crypt_sign_es256(mesh_slice pem, mesh_slice text, mesh_buf *out);
+mesh_err push_crypt_sign_rs256(mesh_slice pem, mesh_slice text, mesh_buf *out);
+mesh_err push_crypt_sign_es256(mesh_slice pem, mesh_slice text, mesh_buf *out);
 
 typedef struct push_seal {
     const uint8_t *point; /* the subscription's p256dh key, PUSH_POINT bytes */

@@ -23,12 +23,12 @@ typedef struct push_json_access { /* Google's access token response */
     int64_t expires_s;            /* lifetime in seconds; 0 if absent */
 } push_json_access;
 /* Parses Google's response to an access token request. Errors: MESH_MALFORMED. */
-MESH_MUST mesh_err push_json_read_access(mesh_slice body, push_json_access *access);
+mesh_err push_json_read_access(mesh_slice body, push_json_access *access);
 
 typedef struct push_json_account { /* a Firebase service account; free it with push_json_account_fini */
     char *project, *email, *private_key, *token_url;
 } push_json_account;
-MESH_MUST mesh_err push_json_read_account(mesh_slice file, push_json_account *account); /* Errors: MESH_MALFORMED. */
+mesh_err push_json_read_account(mesh_slice file, push_json_account *account); /* Errors: MESH_MALFORMED. */
 void push_json_account_fini(push_json_account *account);
 
 /* These functions append the payload for APNs, FCM HTTP v1 or Web Push (service workers and UnifiedPush apps). For FCM,

@@ -15,6 +15,6 @@ typedef struct push_claims { /* NULL and 0 values are omitted */
 } push_claims;
 
 /* Signs a token. The caller frees *token_p. Returns MESH_MALFORMED if pem is not a private key for this algorithm. */
-MESH_MUST mesh_err push_sign(push_sign_algorithm way, const char *pem, const push_claims *claims, char **token_p);
+mesh_err push_sign(push_sign_algorithm way, const char *pem, const push_claims *claims, char **token_p);
 
 #endif

@@ -21,7 +21,7 @@
 typedef struct push_webhooks push_webhooks;
 
 /* Creates the webhook sender. conf and out must outlive it. Returns MESH_MALFORMED if push.allow is invalid. */
-MESH_MUST mesh_err push_webhook_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_webhooks **hooks_p);
+mesh_err push_webhook_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_webhooks **hooks_p);
 void push_webhook_destroy(push_webhooks **hooks_p);
 void push_webhook_job(push_webhooks *hooks, mesh_peer from, const Mesh__Msg *msg, mesh_time now);
 void push_webhook_turn(push_webhooks *hooks, mesh_ms now); /* starts queued requests; call it in each loop iteration */

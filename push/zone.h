@@ -21,7 +21,7 @@
 typedef struct push_zone push_zone;
 
 /* Parses the contents of a TZif file. If it is invalid, returns MESH_MALFORMED and leaves *zone_p unchanged. */
-MESH_MUST mesh_err push_zone_parse(mesh_slice file, push_zone **zone_p);
+mesh_err push_zone_parse(mesh_slice file, push_zone **zone_p);
 void push_zone_destroy(push_zone **zone_p);
 /* Returns the zone's offset from UTC in seconds at the Unix time `utc`. A NULL zone means UTC. */
 int32_t push_zone_offset(const push_zone *zone, int64_t utc);

@@ -29,9 +29,8 @@ typedef struct store_database store_database;
 /* Creates the manager for the database of node self, in <store.path>/<node name>. store.path is created if it is
  * missing. All arguments are borrowed and must outlive the object. Errors: MESH_IO if the path or a cold.* setting is
  * unusable (logged). */
-MESH_MUST mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mesh_loop *loop,
-                                      const mesh_peer_levels *peers, const mesh_distances *distances,
-                                      store_database **database_p);
+mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mesh_loop *loop, const mesh_peer_levels *peers,
+                            const mesh_distances *distances, store_database **database_p);
 void store_database_destroy(store_database **database_p);
 
 /* Opens the database for the first time. If the disk is full even after the reserved space (store/reserve.h) was freed,

@@ -21,14 +21,14 @@ typedef struct store_generation_file {
 /* `path` is the store's directory in all functions. */
 
 /* Leaves *file all zeros on error. Errors: as mesh_file_read; MESH_CORRUPT. */
-MESH_MUST mesh_err store_generation_file_read(const char *path, store_generation_file *file);
+mesh_err store_generation_file_read(const char *path, store_generation_file *file);
 MESH_MUST mesh_err store_generation_file_write(const char *path, const store_generation_file *file);
 /* Returns the highest generation in the file, or 0 if it cannot be read. */
 uint64_t store_generation_file_highest(const char *path);
 /* Returns true if this host's cold.dir or media.dir has an owner object that this cluster's shard has written. */
 bool store_generation_file_has_claim(const mesh_conf *conf, uint32_t shard);
 
-MESH_MUST mesh_err store_generation_file_allow_bootstrap(const char *path); /* Errors: as mesh_file_write */
+mesh_err store_generation_file_allow_bootstrap(const char *path); /* Errors: as mesh_file_write */
 bool store_generation_file_may_bootstrap(const char *path);
 void store_generation_file_end_bootstrap(const char *path);
 

@@ -21,17 +21,15 @@ typedef mesh_err store_refound_repair(store_kv *kv, store_kv_batch *batch, uint6
 
 /* Reads the index of the last applied log entry from `kv`, and calls store_consensus_inspect with that index. Errors:
  * as store_consensus_inspect. */
-MESH_MUST mesh_err store_refound_inspect(store_kv *kv, store_raft_summary *summary, char *why, size_t why_size);
+mesh_err store_refound_inspect(store_kv *kv, store_raft_summary *summary, char *why, size_t why_size);
 /* Applies the Raft log entries that are known to be committed and, unless `cut` is set, all later ones. Then deletes
  * the log and creates a new Raft group with self as its only voter. `repair` may be NULL. Errors: MESH_CORRUPT if an
  * entry is missing; as store_fsm_new, `repair` and store_kv_error. */
-MESH_MUST mesh_err store_refound(const mesh_conf *conf, mesh_peer self, const store_raft_summary *summary, bool cut,
-                                 store_refound_repair *repair, store_kv *kv, store_refounded *n, char *why,
-                                 size_t why_size);
+mesh_err store_refound(const mesh_conf *conf, mesh_peer self, const store_raft_summary *summary, bool cut,
+                       store_refound_repair *repair, store_kv *kv, store_refounded *n, char *why, size_t why_size);
 /* Repairs the closed database of a store that is the only one of its shard. Two kinds of damage can be repaired:
  * damaged log entries that were already applied to the rows, and the loss of the last log file if that file was empty.
  * Logs the repair. Errors: MESH_NO_SPACE; MESH_CORRUPT if the database has other damage. */
-MESH_MUST mesh_err store_refound_damaged_log(const mesh_conf *conf, mesh_peer self, const char *path,
-                                             store_kv_options options);
+mesh_err store_refound_damaged_log(const mesh_conf *conf, mesh_peer self, const char *path, store_kv_options options);
 
 #endif

@@ -29,12 +29,12 @@ typedef struct cmd_catalog {
 } cmd_catalog;
 
 /* Call cmd_catalog_close whatever the result. Errors: MESH_IO; MESH_DENIED if the archive has another key. */
-MESH_MUST mesh_err cmd_catalog_open(cmd_catalog *catalog, cmd_storage *storage);
+mesh_err cmd_catalog_open(cmd_catalog *catalog, cmd_storage *storage);
 void cmd_catalog_close(cmd_catalog *catalog);
 size_t cmd_catalog_shards(const cmd_catalog *catalog); /* the highest shard with a run, plus 1 */
 cmd_catalog_run *cmd_catalog_runs_of(const cmd_catalog *catalog, uint32_t shard, size_t *n_p);
-MESH_MUST mesh_err cmd_catalog_read_marker(cmd_catalog *catalog, cmd_catalog_run *run);
-MESH_MUST mesh_err cmd_catalog_read_base(cmd_catalog *catalog, cmd_catalog_run *run);
+mesh_err cmd_catalog_read_marker(cmd_catalog *catalog, cmd_catalog_run *run);
+mesh_err cmd_catalog_read_base(cmd_catalog *catalog, cmd_catalog_run *run);
 
 typedef struct cmd_catalog_step { /* one log object */
     cmd_catalog_run *run;
@@ -50,13 +50,13 @@ typedef struct cmd_catalog_path { /* the log from the start of one run, for as l
 } cmd_catalog_path;
 
 /* Follows the log, from listings and run markers alone. The caller frees path->steps. Errors: MESH_IO. */
-MESH_MUST mesh_err cmd_catalog_follow(cmd_catalog *catalog, cmd_catalog_run *first, cmd_catalog_path *path);
+mesh_err cmd_catalog_follow(cmd_catalog *catalog, cmd_catalog_run *first, cmd_catalog_path *path);
 store_archive_name cmd_catalog_step_name(const cmd_catalog_step *step);
 /* Returns the latest time that `first`, whose manifest has been read, and the first n steps can restore. */
 uint64_t cmd_catalog_reach(const cmd_catalog_run *first, const cmd_catalog_path *path, size_t n);
 
 /* Finds where a shipper continues. If no marker of the shard is intact, the state has no era, and fits no cluster.
  * Errors: MESH_IO. */
-MESH_MUST mesh_err cmd_catalog_find_end(cmd_catalog *catalog, uint32_t shard, store_shipper_state *state);
+mesh_err cmd_catalog_find_end(cmd_catalog *catalog, uint32_t shard, store_shipper_state *state);
 
 #endif

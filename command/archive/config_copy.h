@@ -35,17 +35,16 @@ void cmd_config_copy_fini(cmd_config_copy *copy);
 /* Writes the newest copy again if its object is missing, or has proved damaged in an hourly read. Then reads the
  * config's files, and archives them if they have changed or there is a new base. A required file that has become
  * unreadable is taken from the newest copy. Errors: MESH_IO; MESH_CLOSED if the config's own file is gone. */
-MESH_MUST mesh_err cmd_config_copy_update(cmd_config_copy *copy, cmd_storage *storage,
-                                          const cmd_config_copy_source *source, uint64_t now_ms);
+mesh_err cmd_config_copy_update(cmd_config_copy *copy, cmd_storage *storage, const cmd_config_copy_source *source,
+                                uint64_t now_ms);
 void cmd_config_copy_distrust(cmd_config_copy *copy); /* makes the next update read the object */
 /* Reports the damaged copies, except the newest, and the missing ones that a time since the oldest base needs.
  * Errors: MESH_IO. */
-MESH_MUST mesh_err cmd_config_copy_review(const cmd_catalog *catalog, void (*damaged)(void *arg, const char *what),
-                                          void *arg);
+mesh_err cmd_config_copy_review(const cmd_catalog *catalog, void (*damaged)(void *arg, const char *what), void *arg);
 /* Finds out whether the newest copy has the cluster.hash_key of `conf`. Errors: MESH_IO. */
-MESH_MUST mesh_err cmd_config_copy_is_of_cluster(cmd_storage *storage, const mesh_conf *conf, bool *is_same_p);
+mesh_err cmd_config_copy_is_of_cluster(cmd_storage *storage, const mesh_conf *conf, bool *is_same_p);
 /* Deletes the copies that were replaced before this time, but never the newest two. */
-MESH_MUST mesh_err cmd_config_copy_expire(cmd_storage *storage, uint64_t before_ms);
+mesh_err cmd_config_copy_expire(cmd_storage *storage, uint64_t before_ms);
 
 /* ---- restoring ---- */
 
@@ -59,9 +58,9 @@ typedef struct cmd_config_copy_search {
 
 /* Reads the newest intact copy that has the cluster and the shards of at_ms, so that a restore brings back no revoked
  * key. Appends its rows to `rows`. Errors: MESH_IO; MESH_NOT_FOUND if there is none. */
-MESH_MUST mesh_err cmd_config_copy_find(cmd_storage *storage, const cmd_config_copy_search *search, mesh_buf *rows);
+mesh_err cmd_config_copy_find(cmd_storage *storage, const cmd_config_copy_search *search, mesh_buf *rows);
 /* Appends the rows of the copy that was the newest at at_ms. Errors: MESH_IO; damage if that is missing or damaged. */
-MESH_MUST mesh_err cmd_config_copy_read_at(cmd_storage *storage, uint64_t at_ms, mesh_buf *rows);
+mesh_err cmd_config_copy_read_at(cmd_storage *storage, uint64_t at_ms, mesh_buf *rows);
 /* Writes the rows as files into `dir`, and their lines into a backup's `contents` unless that is NULL. Returns the
  * config, or NULL after printing an error. */
 mesh_conf *cmd_config_copy_extract(mesh_slice rows, const char *dir, FILE *contents);

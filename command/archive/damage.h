@@ -16,6 +16,6 @@ void cmd_damage_add(void *damage, const char *what); /* ignores a repetition */
 /* Returns the finding after `previous`, the first for NULL, and NULL at the end. */
 const char *cmd_damage_next(const cmd_damage *damage, const char *previous);
 /* Writes the record, unless it has the same findings. Deletes it if there are none. Errors: MESH_IO. */
-MESH_MUST mesh_err cmd_damage_record(const cmd_damage *damage, cmd_storage *storage, uint64_t now_ms);
+mesh_err cmd_damage_record(const cmd_damage *damage, cmd_storage *storage, uint64_t now_ms);
 
 #endif

@@ -37,6 +37,6 @@ typedef struct cmd_expiry {
 } cmd_expiry;
 
 /* Also deletes the parts of failed bases. Errors: MESH_IO, also if may_delete has refused; as cmd_catalog_open. */
-MESH_MUST mesh_err cmd_expiry_run(cmd_expiry *expiry);
+mesh_err cmd_expiry_run(cmd_expiry *expiry);
 
 #endif

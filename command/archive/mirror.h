@@ -30,7 +30,7 @@ cmd_mirror *cmd_mirror_new(cmd_mirror_kind kind, const char *root, mesh_ms since
 void cmd_mirror_destroy(cmd_mirror **mirror_p);
 /* Copies what has changed since the last successful call. It reads only the subdirectories that have changed. A file
  * that cannot be read does not stop the others. */
-MESH_MUST mesh_err cmd_mirror_update(cmd_mirror *mirror, cmd_storage *storage, const atomic_bool *stop);
+mesh_err cmd_mirror_update(cmd_mirror *mirror, cmd_storage *storage, const atomic_bool *stop);
 
 /* ---- comparing a whole shelf ---- */
 
@@ -50,12 +50,12 @@ typedef struct cmd_mirror_review {
     uint64_t files, bytes; /* the review adds what the archive has */
 } cmd_mirror_review;
 
-MESH_MUST mesh_err cmd_mirror_review_shelf(cmd_mirror_review *review, cmd_storage *storage, unsigned shelf);
+mesh_err cmd_mirror_review_shelf(cmd_mirror_review *review, cmd_storage *storage, unsigned shelf);
 
 /* Checks that the archive has a segment of cold.dir. *index_p caches the listings, and is NULL at first. Errors:
  * MESH_IO; MESH_NOT_FOUND, but only once for each segment. */
 typedef struct cmd_mirror_index cmd_mirror_index;
-MESH_MUST mesh_err cmd_mirror_find_segment(cmd_mirror_index **index_p, cmd_storage *storage, const char *segment);
+mesh_err cmd_mirror_find_segment(cmd_mirror_index **index_p, cmd_storage *storage, const char *segment);
 void cmd_mirror_index_destroy(cmd_mirror_index **index_p);
 
 /* ---- restoring ---- */
@@ -72,6 +72,6 @@ typedef struct cmd_mirror_restore {
 } cmd_mirror_restore;
 
 /* Keeps the intact files that an interrupted call has written. */
-MESH_MUST mesh_err cmd_mirror_restore_shelf(const cmd_mirror_restore *restore, cmd_storage *storage, unsigned shelf);
+mesh_err cmd_mirror_restore_shelf(const cmd_mirror_restore *restore, cmd_storage *storage, unsigned shelf);
 
 #endif

@@ -28,10 +28,10 @@ mesh_ms mirror_ms(struct timespec time);
 /* Calls `visit` for each file of a subdirectory that belongs in the archive, until it returns MESH_IO. Returns the last
  * error. A missing subdirectory is none. */
 typedef mesh_err mirror_visit(void *arg, const mirror_source *file);
-MESH_MUST mesh_err mirror_walk(cmd_mirror_kind kind, const char *root, unsigned subdir, cmd_storage *storage,
-                               mirror_visit *visit, void *arg);
+mesh_err mirror_walk(cmd_mirror_kind kind, const char *root, unsigned subdir, cmd_storage *storage, mirror_visit *visit,
+                     void *arg);
 /* Copies a file. Its last part is written last. It is no error if the file has been deleted meanwhile. */
-MESH_MUST mesh_err mirror_copy(const char *root, const mirror_source *file, cmd_storage *storage);
+mesh_err mirror_copy(const char *root, const mirror_source *file, cmd_storage *storage);
 
 typedef struct mirror_archived { /* the objects of one file in a shelf's listing */
     char stem[MIRROR_STEM];
@@ -46,9 +46,9 @@ typedef struct mirror_archived { /* the objects of one file in a shelf's listing
 /* Reads the file that starts at listing->objects[*at], and advances *at. Returns false at the end. */
 bool mirror_next(const cmd_storage_listing *listing, size_t *at, mirror_archived *file);
 /* Checks that the listing has all parts of a complete file. Errors: MESH_NOT_FOUND. */
-MESH_MUST mesh_err mirror_check_parts(const mirror_archived *file, cmd_storage *storage);
+mesh_err mirror_check_parts(const mirror_archived *file, cmd_storage *storage);
 /* Calls `visit`, unless it is NULL, for each part of a complete file in order. */
 typedef mesh_err mirror_part_visit(void *arg, const Store__ArchiveFile *header, mesh_slice bytes);
-MESH_MUST mesh_err mirror_read(const mirror_archived *file, cmd_storage *storage, mirror_part_visit *visit, void *arg);
+mesh_err mirror_read(const mirror_archived *file, cmd_storage *storage, mirror_part_visit *visit, void *arg);
 
 #endif

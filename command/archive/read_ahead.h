@@ -17,6 +17,6 @@ cmd_read_ahead *cmd_read_ahead_new(cmd_storage *storage, cmd_read_ahead_name *na
                                    size_t end, uint64_t mean_size, size_t readers_max);
 void cmd_read_ahead_destroy(cmd_read_ahead **ahead_p); /* aborts the requests that are running */
 /* Like cmd_storage_get, for the next object. *plain_p is valid until the next call. */
-MESH_MUST mesh_err cmd_read_ahead_next(cmd_read_ahead *ahead, mesh_slice *plain_p);
+mesh_err cmd_read_ahead_next(cmd_read_ahead *ahead, mesh_slice *plain_p);
 
 #endif

@@ -31,27 +31,27 @@ void cmd_rebuild_prepare(void);
 
 /* Checks that a base has all of its parts, and reads those whose number is `phase` modulo `one_in`. Adds their sizes to
  * *bytes_p. The manifest must have been read. A `one_in` of 0 reads none. */
-MESH_MUST mesh_err cmd_rebuild_check_base(cmd_storage *storage, const cmd_catalog_run *run, unsigned one_in,
-                                          unsigned phase, uint64_t *bytes_p);
+mesh_err cmd_rebuild_check_base(cmd_storage *storage, const cmd_catalog_run *run, unsigned one_in, unsigned phase,
+                                uint64_t *bytes_p);
 
 /* Replaces the database with a base, whose manifest must have been read, and opens it. */
-MESH_MUST mesh_err cmd_rebuild_load(cmd_rebuild *rebuild, const cmd_catalog_run *run);
+mesh_err cmd_rebuild_load(cmd_rebuild *rebuild, const cmd_catalog_run *run);
 /* The same, but continues after *loaded if those parts are still there. Updates *loaded and calls `save`, unless it is
  * NULL, after each part. */
-MESH_MUST mesh_err cmd_rebuild_resume_load(cmd_rebuild *rebuild, const cmd_catalog_run *run, cmd_rebuild_loaded *loaded,
-                                           mesh_err (*save)(void *arg), void *arg);
-MESH_MUST mesh_err cmd_rebuild_open(cmd_rebuild *rebuild, uint32_t shard); /* opens an existing database */
+mesh_err cmd_rebuild_resume_load(cmd_rebuild *rebuild, const cmd_catalog_run *run, cmd_rebuild_loaded *loaded,
+                                 mesh_err (*save)(void *arg), void *arg);
+mesh_err cmd_rebuild_open(cmd_rebuild *rebuild, uint32_t shard); /* opens an existing database */
 /* Applies a log object. Errors: also MESH_AGAIN, if a limit of rebuild->replay has stopped it. */
-MESH_MUST mesh_err cmd_rebuild_apply(cmd_rebuild *rebuild, const cmd_catalog_step *step);
+mesh_err cmd_rebuild_apply(cmd_rebuild *rebuild, const cmd_catalog_step *step);
 /* Starts reading the path from the step `first` on. The caller destroys the result. */
 cmd_read_ahead *cmd_rebuild_read_ahead(const cmd_rebuild *rebuild, const cmd_catalog_path *path, size_t first);
 /* Like cmd_rebuild_apply. `step` must be the next one of `ahead`. */
-MESH_MUST mesh_err cmd_rebuild_apply_next(cmd_rebuild *rebuild, const cmd_catalog_step *step, cmd_read_ahead *ahead);
+mesh_err cmd_rebuild_apply_next(cmd_rebuild *rebuild, const cmd_catalog_step *step, cmd_read_ahead *ahead);
 /* Finds the step with the last entry that the open database has, or an earlier one. Errors: MESH_IO. */
-MESH_MUST mesh_err cmd_rebuild_find_step(cmd_rebuild *rebuild, const cmd_catalog_path *path, size_t *step_p);
+mesh_err cmd_rebuild_find_step(cmd_rebuild *rebuild, const cmd_catalog_path *path, size_t *step_p);
 /* Errors: MESH_CORRUPT if the rows differ from that base's. */
-MESH_MUST mesh_err cmd_rebuild_compare(cmd_rebuild *rebuild, const cmd_catalog_run *run);
+mesh_err cmd_rebuild_compare(cmd_rebuild *rebuild, const cmd_catalog_run *run);
 /* Closes the database, if it is open, in the form that a backup has. */
-MESH_MUST mesh_err cmd_rebuild_close(cmd_rebuild *rebuild);
+mesh_err cmd_rebuild_close(cmd_rebuild *rebuild);
 
 #endif

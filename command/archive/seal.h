@@ -18,9 +18,8 @@ typedef struct cmd_seal_key {
     uint8_t bytes[CMD_SEAL_KEY_SIZE];
 } cmd_seal_key;
 
-MESH_MUST mesh_err cmd_seal_key_read(const char *path,
-                                     cmd_seal_key *key);  /* Errors: MESH_MALFORMED; as mesh_file_read */
-MESH_MUST mesh_err cmd_seal_key_create(const char *path); /* Errors: as mesh_file_write */
+mesh_err cmd_seal_key_read(const char *path, cmd_seal_key *key); /* Errors: MESH_MALFORMED; as mesh_file_read */
+MESH_MUST mesh_err cmd_seal_key_create(const char *path);        /* Errors: as mesh_file_write */
 /* Returns a hash of `bytes` that reveals nothing without the key. */
 void cmd_seal_hash(const cmd_seal_key *key, mesh_slice bytes, uint8_t hash[16]);
 

@@ -22,8 +22,7 @@ void cmd_source_close(cmd_source *source);
 bool cmd_source_has_new_conf(cmd_source *source); /* true once after each valid change of the file */
 /* Reads the key, and opens the config's archive. An empty location may be the mount point of a missing volume, so only
  * `creates` allows one. Errors: MESH_NOT_FOUND for an empty location or a missing directory; as cmd_catalog_open. */
-MESH_MUST mesh_err cmd_source_open_archive(const cmd_source *source, bool creates, cmd_storage *storage,
-                                           cmd_catalog *catalog);
+mesh_err cmd_source_open_archive(const cmd_source *source, bool creates, cmd_storage *storage, cmd_catalog *catalog);
 
 /* `ends` has each shard's state, or is NULL for shippers that only report. */
 void cmd_source_start_shippers(cmd_source *source, const store_shipper_state *ends);

@@ -33,20 +33,19 @@ void cmd_storage_be_patient(cmd_storage *storage);
 /* Returns a handle for another thread, with the same location, key and patience. It is only for reading. */
 cmd_storage *cmd_storage_clone(const cmd_storage *storage, const atomic_bool *give_up);
 /* Call this before any other request. Errors: MESH_IO. */
-MESH_MUST mesh_err cmd_storage_read_key(cmd_storage *storage);
+mesh_err cmd_storage_read_key(cmd_storage *storage);
 const cmd_seal_key *cmd_storage_key(const cmd_storage *storage);
 
 MESH_MUST mesh_err cmd_storage_put(cmd_storage *storage, const char *name, mesh_slice plain); /* Errors: MESH_IO */
 MESH_MUST mesh_err cmd_storage_put_message(cmd_storage *storage, const char *name, const void *header, mesh_slice body);
 /* *plain_p is valid until the next cmd_storage_get*. Errors: MESH_IO; MESH_NOT_FOUND; MESH_CORRUPT if the object is
  * invalid; MESH_DENIED if it has another key. */
-MESH_MUST mesh_err cmd_storage_get(cmd_storage *storage, const char *name, mesh_slice *plain_p);
+mesh_err cmd_storage_get(cmd_storage *storage, const char *name, mesh_slice *plain_p);
 /* The same, followed by store_archive_object_unpack. */
-MESH_MUST mesh_err cmd_storage_get_message(cmd_storage *storage, const char *name,
-                                           const ProtobufCMessageDescriptor *desc, mesh_arena *arena, void *header_p,
-                                           mesh_slice *body_p);
-MESH_MUST mesh_err cmd_storage_probe(cmd_storage *storage, const char *name);  /* Errors: MESH_NOT_FOUND, MESH_IO */
-MESH_MUST mesh_err cmd_storage_delete(cmd_storage *storage, const char *name); /* Errors: MESH_IO */
+mesh_err cmd_storage_get_message(cmd_storage *storage, const char *name, const ProtobufCMessageDescriptor *desc,
+                                 mesh_arena *arena, void *header_p, mesh_slice *body_p);
+mesh_err cmd_storage_probe(cmd_storage *storage, const char *name);  /* Errors: MESH_NOT_FOUND, MESH_IO */
+mesh_err cmd_storage_delete(cmd_storage *storage, const char *name); /* Errors: MESH_IO */
 
 typedef struct cmd_storage_listing { /* sorted by name */
     store_cold_object *objects;      /* the caller frees it */
@@ -54,8 +53,8 @@ typedef struct cmd_storage_listing { /* sorted by name */
 } cmd_storage_listing;
 
 /* `dir` ends with a slash. On error, the listing is empty. Errors: MESH_IO. */
-MESH_MUST mesh_err cmd_storage_list(cmd_storage *storage, const char *dir, cmd_storage_listing *listing);
-MESH_MUST mesh_err cmd_storage_delete_dir(cmd_storage *storage, const char *dir); /* Errors: MESH_IO */
+mesh_err cmd_storage_list(cmd_storage *storage, const char *dir, cmd_storage_listing *listing);
+mesh_err cmd_storage_delete_dir(cmd_storage *storage, const char *dir); /* Errors: MESH_IO */
 
 static inline bool cmd_storage_is_damage(mesh_err err)
 {

@@ -55,7 +55,7 @@ bool cmd_contents_digest(const char *path, char hex[STORE_BACKUP_HEX]);
  * the parent directories of `to` and replaces `to` atomically, but does not sync. Stores the file's digest in `hex`.
  * Sets errno on error. Without `follow`, `from` must not be a symbolic link. Errors: MESH_NOT_FOUND if `from` cannot be
  * read for any reason; MESH_IO if `to` cannot be written. */
-MESH_MUST mesh_err cmd_contents_copy(const char *from, bool follow, const char *to, char hex[STORE_BACKUP_HEX]);
+mesh_err cmd_contents_copy(const char *from, bool follow, const char *to, char hex[STORE_BACKUP_HEX]);
 /* Writes the line of the existing file dir/name to a `contents` file. Returns false and sets errno on error. */
 bool cmd_contents_add(FILE *list, const char *dir, const char *name);
 /* Syncs the file system that contains dir, which is much faster than syncing many small files. Returns false after

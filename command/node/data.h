@@ -42,7 +42,7 @@ bool cmd_data_check_restored(const char *dir);
 
 /* Creates the directory, keys and config of a new cluster. On failure, writes the reason to why. Returns MESH_CONFLICT
  * if cluster.conf already exists, or MESH_IO or another error from mesh_file_write. */
-MESH_MUST mesh_err cmd_data_create(const cmd_data_plan *plan, char *why, size_t why_size);
+mesh_err cmd_data_create(const cmd_data_plan *plan, char *why, size_t why_size);
 
 /* Loads a config, which the caller owns. Warns on stderr about environment variables that look like misspelled
  * settings, and about paths that were found in the working directory. Returns NULL after printing an error. */

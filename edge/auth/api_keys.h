@@ -60,7 +60,7 @@ void edge_api_keys_revoke(edge_api_keys *keys, const edge_api_key *key);
 /* Reads the key file into *keys. A missing file counts as empty.
  * Errors: MESH_IO if the file is unreadable; MESH_MALFORMED if a line is invalid or repeats a key name (*line is set to
  * its number); MESH_FULL if there are too many keys. On an error, *keys is unchanged. */
-MESH_MUST mesh_err edge_api_keys_read(const char *path, edge_api_keys *keys, unsigned *line);
+mesh_err edge_api_keys_read(const char *path, edge_api_keys *keys, unsigned *line);
 /* Appends the contents of the key file. */
 void edge_api_keys_print(const edge_api_keys *keys, mesh_buf *out);
 

@@ -23,6 +23,6 @@ typedef struct edge_jwks_found {
 /* Adds the keys in `text` (at most EDGE_JWKS_BYTES_MAX bytes) to `keys`.
  * Errors: MESH_MALFORMED if it is not a JWK Set or has no usable key; MESH_FULL if there are too many keys. After an
  * error, the caller must discard `keys`. */
-MESH_MUST mesh_err edge_jwks_read(mesh_slice text, edge_jwt_keys *keys, edge_jwks_found *found);
+mesh_err edge_jwks_read(mesh_slice text, edge_jwt_keys *keys, edge_jwks_found *found);
 
 #endif

@@ -137,7 +137,7 @@ bool edge_jwt_needs_new_key(const edge_jwt_rules *rules, const char *token, mesh
 /* Reads a token.key file and appends its text to `key`, without trailing whitespace.
  * Errors: MESH_IO if the file is unreadable (see errno); MESH_MALFORMED if the text is shorter than EDGE_JWT_KEY_MIN;
  * MESH_UNSUPPORTED if the text is a public key. */
-MESH_MUST mesh_err edge_jwt_read_key(const char *path, mesh_buf *key);
+mesh_err edge_jwt_read_key(const char *path, mesh_buf *key);
 const char *edge_jwt_key_error(mesh_err err); /* describes an error of edge_jwt_read_key */
 
 /* Signs the claims as an HS256 token, which the caller frees. issued_ms and exp_ms keep millisecond precision. key must

@@ -30,19 +30,19 @@ size_t edge_jwt_keys_count(const edge_jwt_keys *keys);
 
 /* Each function adds one key and copies its arguments. kid may be NULL or empty.
  * Errors: MESH_MALFORMED if the key is invalid or too weak, or kid is too long; MESH_FULL if the set is full. */
-MESH_MUST mesh_err edge_jwt_keys_add_secret(edge_jwt_keys *keys, const char *kid, mesh_slice secret);        /* HS256 */
-MESH_MUST mesh_err edge_jwt_keys_add_rsa(edge_jwt_keys *keys, const char *kid, mesh_slice n, mesh_slice e);  /* RS256 */
-MESH_MUST mesh_err edge_jwt_keys_add_p256(edge_jwt_keys *keys, const char *kid, mesh_slice x, mesh_slice y); /* ES256 */
-MESH_MUST mesh_err edge_jwt_keys_add_ed25519(edge_jwt_keys *keys, const char *kid, mesh_slice x);            /* EdDSA */
+mesh_err edge_jwt_keys_add_secret(edge_jwt_keys *keys, const char *kid, mesh_slice secret);        /* HS256 */
+mesh_err edge_jwt_keys_add_rsa(edge_jwt_keys *keys, const char *kid, mesh_slice n, mesh_slice e);  /* RS256 */
+mesh_err edge_jwt_keys_add_p256(edge_jwt_keys *keys, const char *kid, mesh_slice x, mesh_slice y); /* ES256 */
+mesh_err edge_jwt_keys_add_ed25519(edge_jwt_keys *keys, const char *kid, mesh_slice x);            /* EdDSA */
 
 /* Adds the key from a token.key file. `secret` is the file's text without the newline, and must not be empty.
  * Applications that sign tokens read that file in different ways. This function therefore adds the key in each form:
  * the text alone, with LF, with CRLF, and hex-decoded. Errors: MESH_FULL. */
-MESH_MUST mesh_err edge_jwt_keys_add_text(edge_jwt_keys *keys, mesh_slice secret);
+mesh_err edge_jwt_keys_add_text(edge_jwt_keys *keys, mesh_slice secret);
 
 /* Like edge_jwt_keys_add_text, for the token.key from before a key rotation. That key still verifies tokens, but is
  * never used to sign new ones. */
-MESH_MUST mesh_err edge_jwt_keys_add_previous(edge_jwt_keys *keys, mesh_slice secret);
+mesh_err edge_jwt_keys_add_previous(edge_jwt_keys *keys, mesh_slice secret);
 
 /* The origin of a JWK Set, and the restrictions on tokens that are signed with its keys. */
 typedef struct edge_jwt_keys_set {

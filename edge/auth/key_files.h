@@ -13,9 +13,9 @@
  * JWKS URL, or empty if none has been fetched. Problems are logged without key material.
  * Errors: MESH_IO if a file is unreadable; MESH_MALFORMED if its content is invalid; MESH_FULL if there are too many
  * keys; MESH_NOT_FOUND if no key source is configured. On an error, *keys_p is unchanged. */
-MESH_MUST mesh_err edge_key_files_read(const mesh_conf *conf, mesh_slice fetched, edge_jwt_keys **keys_p);
+mesh_err edge_key_files_read(const mesh_conf *conf, mesh_slice fetched, edge_jwt_keys **keys_p);
 /* Loads the API keys from edge.api_key_file. Logs and returns the errors of edge_api_keys_read. */
-MESH_MUST mesh_err edge_key_files_read_api(const mesh_conf *conf, edge_api_keys *keys);
+mesh_err edge_key_files_read_api(const mesh_conf *conf, edge_api_keys *keys);
 
 /* Calls `warn` if the JWK Set file has a key that looks like a previous token.key. */
 void edge_key_files_warn(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);

@@ -24,10 +24,10 @@ void edge_codec_open(edge_codec_reader *r, edge_codec_kind kind, mesh_slice mess
  * Returns MESH_AGAIN if there are no more frames. Returns MESH_MALFORMED for an invalid frame: *fault is then
  * FAULT_MALFORMED, FAULT_UNKNOWN_TYPE or FAULT_INVALID, and `detail` (at least 96 bytes) identifies the field. The
  * caller can continue with the next frame. */
-MESH_MUST mesh_err edge_codec_request(edge_codec_reader *r, mesh_arena *arena, Client__Request **request_p,
-                                      uint64_t *id, uint32_t *fault, char *detail, size_t detail_size);
+mesh_err edge_codec_request(edge_codec_reader *r, mesh_arena *arena, Client__Request **request_p, uint64_t *id,
+                            uint32_t *fault, char *detail, size_t detail_size);
 /* Decodes the next event, for test clients. Returns the same errors as edge_codec_request. */
-MESH_MUST mesh_err edge_codec_event(edge_codec_reader *r, mesh_arena *arena, Client__Event **event_p);
+mesh_err edge_codec_event(edge_codec_reader *r, mesh_arena *arena, Client__Event **event_p);
 
 /* Appends one frame to out: a JSON line, or a varint length followed by protobuf bytes. */
 void edge_codec_put_event(edge_codec_kind kind, const Client__Event *event, mesh_buf *out);

@@ -36,9 +36,8 @@ typedef struct edge_json_as {
  * consist of an `id` and a oneof `body`. Sets *id_p even on an error; it is 0 if the ID is unreadable. `as` receives
  * the fields `as` and `as_name`, and may be NULL. If the line is invalid, returns MESH_MALFORMED and fills in
  * `error`. */
-MESH_MUST mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
-                                   ProtobufCMessage **message_p, uint64_t *id_p, edge_json_as *as,
-                                   edge_json_error *error);
+mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
+                         ProtobufCMessage **message_p, uint64_t *id_p, edge_json_as *as, edge_json_error *error);
 
 /* The fast path of edge_json_parse. Returns NULL unless the line is a valid frame in the usual form. Such a frame has
  * at most 8 KiB and only known fields, and `type` comes first or right after `id`. It contains no metadata, whitespace,
@@ -53,17 +52,16 @@ size_t edge_json_item_size(const ProtobufCFieldDescriptor *field); /* bytes per 
 /* Like edge_json_parse, but for an HTTP request of the given type. `fields` is a JSON object with the request's fields,
  * and must not include `type` or `id`. Adds the unknown fields to `ignored`. Unless `as` is NULL, also applies
  * edge_json_scope_find_blank. */
-MESH_MUST mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena *arena,
-                                          Client__Request **request_p, edge_json_as *as, edge_json_ignored *ignored,
-                                          edge_json_error *error);
+mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena *arena, Client__Request **request_p,
+                                edge_json_as *as, edge_json_ignored *ignored, edge_json_error *error);
 
 /* Converts an HTTP request to /v1/<type> into a Request allocated in arena, with the ID EDGE_JSON_CALL_ID. If `get`
  * is true, the fields come from the query string. Otherwise they come from `body`, which is a JSON object or empty.
  * The parameter `as` and the errors work as in edge_json_parse_fields. Adds unknown fields and unused query parameters
  * to `ignored`. */
-MESH_MUST mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
-                                        Client__Request **request_p, edge_json_as *as, edge_json_ignored *ignored,
-                                        edge_json_error *error);
+mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
+                              Client__Request **request_p, edge_json_as *as, edge_json_ignored *ignored,
+                              edge_json_error *error);
 /* Returns the decoded value of the first query parameter with this name, allocated in arena. Returns NULL if there is
  * none, or if it has an invalid escape. */
 const char *edge_json_http_parameter(mesh_slice query, const char *name, mesh_arena *arena);

@@ -19,7 +19,7 @@
  * this check. `address` is the client address, as in edge_api_request. */
 bool edge_api_request_has_valid_token(edge_core *core, mesh_slice token, uint64_t address, mesh_time now);
 /* Handles a request. Returns MESH_FULL if the edge accepts no more sessions; the request then gets no response. */
-MESH_MUST mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out);
+mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out);
 /* While the edge fetches token verification keys, it holds the HTTP requests and WebSocket messages that need them
  * (edge/core/key_wait.h). This function handles that input once the wait is over. Call it in every event loop
  * iteration. Returns the next deadline. */

@@ -53,8 +53,8 @@ void edge_core_set_api_keys(edge_core *core, const edge_api_keys *keys);
 /* ---- client connections ---- */
 /* Creates the session for a new WebSocket. `token` is the token that the client sent as its second
  * Sec-WebSocket-Protocol entry, or NULL. Returns MESH_FULL if the edge is full, draining or cut off. */
-MESH_MUST mesh_err edge_core_open(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now,
-                                  edge_session_id *session_p);
+mesh_err edge_core_open(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now,
+                        edge_session_id *session_p);
 /* Sets the session's client address. `address` is the hash that edge_conn_limit_key returns. */
 void edge_core_set_address(edge_core *core, edge_session_id session, uint64_t address);
 /* Returns the session's current message size limit: EDGE_HELLO_FRAME_MAX before hello, EDGE_FRAME_MAX after it. */

@@ -31,8 +31,8 @@
 /* Called at the long-polling deadline s->web->until. Closes the session if no poll is waiting, or if the store has not
  * yet accepted the session's token. Otherwise the waiting poll gets its response. */
 void edge_long_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s);
-MESH_MUST mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
-MESH_MUST mesh_err edge_long_poll_take_events(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
+mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
+mesh_err edge_long_poll_take_events(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
 /* Queues the `polled` event, which ends a poll's response and gives that response a number. Also records the inbox
  * cursor that the client will have after receiving the response. */
 void edge_long_poll_mark_response(const mesh_turn *turn, edge_core *core, edge_session *s);

@@ -38,6 +38,6 @@ void edge_http_body_close(edge_http_body *body);
  * of bytes that belonged to it.
  * Errors: MESH_AGAIN if all bytes were consumed and more are needed; MESH_TOO_BIG; MESH_FULL if the extensions and
  * trailers exceed their limits; MESH_MALFORMED. */
-MESH_MUST mesh_err edge_http_body_consume(edge_http_body *body, mesh_slice bytes, size_t *used_p);
+mesh_err edge_http_body_consume(edge_http_body *body, mesh_slice bytes, size_t *used_p);
 
 #endif

@@ -76,7 +76,7 @@ typedef struct edge_http_head { /* slices point into the parsed bytes; an absent
 /* Parses the head at the start of `bytes`, and sets *size_p to its length including the empty line.
  * Errors: MESH_AGAIN if it is incomplete; MESH_TOO_BIG if it does not end within EDGE_HTTP_HEAD_MAX bytes;
  * MESH_MALFORMED. On an error, the outputs are unchanged. */
-MESH_MUST mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, size_t *size_p);
+mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, size_t *size_p);
 
 /* Validates and routes a request, and sets head->why. Returns an HTTP status that selects the next step:
  * - 100: API request; read the body and pass it to the core (edge/core/api_request.h).

@@ -48,7 +48,7 @@ typedef struct edge_http_static_client {
 /* Loads the files under web_dir, or none if it is the empty string. Skips hidden files, symbolic links and names that
  * would need URL escaping.
  * Errors: MESH_IO if web_dir or a file cannot be read; MESH_TOO_BIG if the limits above are exceeded. */
-MESH_MUST mesh_err edge_http_static_new(const char *web_dir, edge_http_static **http_p);
+mesh_err edge_http_static_new(const char *web_dir, edge_http_static **http_p);
 /* Adds the origin of a bucket URL to the Content-Security-Policy, so that the web app can upload and download there. */
 void edge_http_static_allow(edge_http_static *http, const char *url);
 void edge_http_static_destroy(edge_http_static **http_p);

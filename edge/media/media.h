@@ -20,7 +20,7 @@ typedef struct edge_media_s3_gc edge_media_s3_gc;
 
 /* Opens the configured backend, or sets *media_p to NULL if there is none. Waits for the first request for temporary
  * credentials, whose failure is not an error. Errors, all logged: MESH_MALFORMED, MESH_IO, MESH_NO_SPACE. */
-MESH_MUST mesh_err edge_media_new(const mesh_conf *conf, edge_media **media_p);
+mesh_err edge_media_new(const mesh_conf *conf, edge_media **media_p);
 void edge_media_destroy(edge_media **media_p);
 void edge_media_configure_dir(const mesh_conf *conf, edge_media_dir *dir); /* copies the settings into dir */
 /* Picks up renewed S3 credentials, or a changed media.s3_key_file. Returns the next deadline. media may be NULL. */

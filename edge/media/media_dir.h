@@ -52,26 +52,25 @@ typedef struct edge_media_part { /* temporary file of an upload in progress */
 
 /* Opens the directory. If necessary, creates the directory and the key file that signs file references and URLs.
  * Errors, all logged: MESH_IO, MESH_NO_SPACE. */
-MESH_MUST mesh_err edge_media_dir_open(const char *path, edge_media_dir *dir);
+mesh_err edge_media_dir_open(const char *path, edge_media_dir *dir);
 void edge_media_dir_close(edge_media_dir *dir);
 
 /* Creates the temporary file of an upload and reserves `size` bytes for it. Errors: MESH_NO_SPACE, MESH_IO. */
-MESH_MUST mesh_err edge_media_dir_begin(const edge_media_dir *dir, const char *id, uint64_t size,
-                                        edge_media_part *part);
+mesh_err edge_media_dir_begin(const edge_media_dir *dir, const char *id, uint64_t size, edge_media_part *part);
 /* Syncs a completed upload and gives it its final name. An existing file is never replaced. Always closes `part`.
  * Deletes an unfinished resumable upload of the same file. Errors: MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_finish(const edge_media_dir *dir, const char *id, edge_media_part *part);
 void edge_media_dir_drop(const edge_media_dir *dir, edge_media_part *part); /* deletes the temporary file, if any */
 
 /* Returns MESH_OK if the file's upload was completed, even if only its sum is left. Errors: MESH_NOT_FOUND, MESH_IO. */
-MESH_MUST mesh_err edge_media_dir_find(const edge_media_dir *dir, const char *id);
+mesh_err edge_media_dir_find(const edge_media_dir *dir, const char *id);
 /* Opens a file for reading. Errors: MESH_NOT_FOUND, MESH_IO. */
-MESH_MUST mesh_err edge_media_dir_read(const edge_media_dir *dir, const char *id, int *fd, uint64_t *size);
+mesh_err edge_media_dir_read(const edge_media_dir *dir, const char *id, int *fd, uint64_t *size);
 
 /* Appends up to `max` bytes of a file at the top of the directory. Errors: MESH_NOT_FOUND, MESH_IO. */
-MESH_MUST mesh_err edge_media_dir_get(const edge_media_dir *dir, const char *name, size_t max, mesh_buf *bytes);
+mesh_err edge_media_dir_get(const edge_media_dir *dir, const char *name, size_t max, mesh_buf *bytes);
 /* Replaces such a file atomically and durably. Errors: MESH_NO_SPACE, MESH_IO. */
-MESH_MUST mesh_err edge_media_dir_put(const edge_media_dir *dir, const char *name, const char *text);
+mesh_err edge_media_dir_put(const edge_media_dir *dir, const char *name, const char *text);
 
 /* Helpers for the other modules that work in the directory. */
 #define EDGE_MEDIA_SUM ".sum"
@@ -90,7 +89,7 @@ bool edge_media_dir_reserve(const edge_media_dir *dir, int fd, uint64_t size, ui
 /* Syncs the subdirectory of a file. Errors: MESH_NOT_FOUND, MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_sync(const edge_media_dir *dir, const char *id);
 /* Appends text to the file <id><end>, creating it if necessary, and syncs it. Errors: MESH_NO_SPACE, MESH_IO. */
-MESH_MUST mesh_err edge_media_dir_append(const edge_media_dir *dir, const char *id, const char *end, const char *text);
+mesh_err edge_media_dir_append(const edge_media_dir *dir, const char *id, const char *end, const char *text);
 /* Opens a subdirectory for listing. Returns NULL if it does not exist or cannot be opened. */
 DIR *edge_media_dir_list(const edge_media_dir *dir, unsigned subdir);
 /* Returns true, and sets `id`, if this entry of the open subdirectory stands for a completed upload. That is the file

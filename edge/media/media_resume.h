@@ -23,14 +23,12 @@
 
 /* Sets *offset to the number of bytes that have arrived of a file of `size` bytes. If all have, completes the file
  * first, so an offset of `size` means that it is durable. */
-MESH_MUST mesh_err edge_media_resume_offset(const edge_media_dir *dir, const char *id, uint64_t size, uint64_t *offset);
+mesh_err edge_media_resume_offset(const edge_media_dir *dir, const char *id, uint64_t size, uint64_t *offset);
 /* Opens or creates the unfinished upload of a file of `size` bytes, and reserves its space. Close `part` with
  * edge_media_dir_drop, which keeps the file and the space. */
-MESH_MUST mesh_err edge_media_resume_open(const edge_media_dir *dir, const char *id, uint64_t size,
-                                          edge_media_part *part);
+mesh_err edge_media_resume_open(const edge_media_dir *dir, const char *id, uint64_t size, edge_media_part *part);
 /* Stores the bytes that belong at offset `at`. They must not extend beyond the file's size. */
-MESH_MUST mesh_err edge_media_resume_write(const edge_media_dir *dir, const edge_media_part *part, uint64_t at,
-                                           mesh_slice bytes);
+mesh_err edge_media_resume_write(const edge_media_dir *dir, const edge_media_part *part, uint64_t at, mesh_slice bytes);
 /* Releases the space for the missing bytes of an upload, unless it has grown beyond `offset` or is locked. */
 void edge_media_resume_release(const edge_media_dir *dir, const char *id, uint64_t offset);
 

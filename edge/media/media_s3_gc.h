@@ -86,7 +86,7 @@ bool edge_media_s3_gc_drop_all(edge_media_s3_gc *bucket, const char *id, const c
 void edge_media_s3_gc_call(edge_media_s3_gc *bucket, mesh_s3_call *call, mesh_s3_request request);
 
 /* These three are for edge/media/media_owner.h. Errors: MESH_NOT_FOUND, MESH_IO (logged). */
-MESH_MUST mesh_err edge_media_s3_gc_get(edge_media_s3_gc *bucket, const char *name, mesh_buf *bytes);
+mesh_err edge_media_s3_gc_get(edge_media_s3_gc *bucket, const char *name, mesh_buf *bytes);
 bool edge_media_s3_gc_put(edge_media_s3_gc *bucket, const char *name, const char *text);
 /* Lists the next part of the bucket, and adds its references to `uses` until *n is `max`. If that part has none, tries
  * the newest files. Returns false if the whole bucket has been listed without finding one. */

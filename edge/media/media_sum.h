@@ -32,7 +32,7 @@ typedef struct edge_media_reader {
 } edge_media_reader;
 
 /* Completes an upload as edge_media_dir_finish does, and stores its sum. Errors: MESH_NO_SPACE, MESH_IO. */
-MESH_MUST mesh_err edge_media_sum_finish(const edge_media_dir *dir, const char *id, edge_media_part *part);
+mesh_err edge_media_sum_finish(const edge_media_dir *dir, const char *id, edge_media_part *part);
 /* Stores only the size of a file that has no sum. */
 void edge_media_sum_note_size(const edge_media_dir *dir, const char *id, uint64_t size);
 

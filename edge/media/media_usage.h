@@ -23,7 +23,7 @@
 #include "edge/media/media_retention.h"
 
 /* Records that a message uses a file, and syncs the record to disk. Errors: MESH_NO_SPACE, MESH_IO. */
-MESH_MUST mesh_err edge_media_usage_add(const edge_media_dir *dir, const edge_media_use *use);
+mesh_err edge_media_usage_add(const edge_media_dir *dir, const edge_media_use *use);
 /* Deletes expired and unreferenced files from one subdirectory. Returns the number of deleted files. */
 size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned subdir, mesh_ms wall);
 /* Reads a file's metadata and one batch of the messages that reference it. Pass `from` = 0 for the first batch. For the

@@ -26,13 +26,12 @@ edge_conn_limit_table *edge_conn_limit_new(size_t max_per_address, const mesh_al
 void edge_conn_limit_destroy(edge_conn_limit_table **table_p);
 
 /* Counts a new socket from peer. Returns MESH_FULL, and changes nothing, if the address is at max_per_address. */
-MESH_MUST mesh_err edge_conn_limit_hold(edge_conn_limit_table *table, const struct sockaddr *peer,
-                                        edge_conn_limit **address_p);
+mesh_err edge_conn_limit_hold(edge_conn_limit_table *table, const struct sockaddr *peer, edge_conn_limit **address_p);
 void edge_conn_limit_drop(edge_conn_limit_table *table, edge_conn_limit *address); /* releases one socket */
 /* Counts a socket that exceeds the address's limit and will only receive a 429 response. Returns MESH_FULL if the
  * address already has EDGE_CONN_LIMIT_EXCESS such sockets. */
-MESH_MUST mesh_err edge_conn_limit_hold_excess(edge_conn_limit_table *table, const struct sockaddr *peer,
-                                               edge_conn_limit **address_p);
+mesh_err edge_conn_limit_hold_excess(edge_conn_limit_table *table, const struct sockaddr *peer,
+                                     edge_conn_limit **address_p);
 /* Returns a hash of the address for use as a table key, or 0 for exempt addresses (loopback and trusted proxies). */
 uint64_t edge_conn_limit_key(const edge_conn_limit *address);
 bool edge_conn_limit_loopback(const edge_conn_limit *address);
@@ -42,10 +41,10 @@ const mesh_allow *edge_conn_limit_proxies(const edge_conn_limit *address); /* th
 /* Counts a socket under the client address that a trusted proxy reported, instead of under the proxy's address. Does
  * nothing if client is AF_UNSPEC or a loopback address. Returns MESH_FULL, and changes nothing, if the client is at its
  * limit. */
-MESH_MUST mesh_err edge_conn_limit_forward(edge_conn_limit **address_p, const struct sockaddr *client);
+mesh_err edge_conn_limit_forward(edge_conn_limit **address_p, const struct sockaddr *client);
 /* Like edge_conn_limit_forward, for a socket that will only receive a 429 response. It may exceed the client's limit
  * by up to EDGE_CONN_LIMIT_EXCESS sockets. */
-MESH_MUST mesh_err edge_conn_limit_forward_excess(edge_conn_limit **address_p, const struct sockaddr *client);
+mesh_err edge_conn_limit_forward_excess(edge_conn_limit **address_p, const struct sockaddr *client);
 size_t edge_conn_limit_count(const edge_conn_limit_table *table);
 
 #endif

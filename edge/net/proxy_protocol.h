@@ -19,7 +19,7 @@
  * address. The address family is AF_UNSPEC if the proxy opened the connection for itself or gives no address. Returns
  * MESH_AGAIN if the header is incomplete, or MESH_MALFORMED if it is invalid. On an error, the outputs are
  * unchanged. */
-MESH_MUST mesh_err edge_proxy_protocol_read(mesh_slice bytes, struct sockaddr_storage *client, size_t *size_p);
+mesh_err edge_proxy_protocol_read(mesh_slice bytes, struct sockaddr_storage *client, size_t *size_p);
 
 /* Finds the client address in the X-Forwarded-For header lines, given in order. Each proxy appends the address from
  * which it received the request. The client is therefore the last address that is not a trusted proxy, or the first

@@ -37,19 +37,19 @@ typedef struct edge_tls_problem {
 } edge_tls_problem;
 
 /* Validates the files as edge_tls_new does, with the same errors, but fills in *problem instead of logging. */
-MESH_MUST mesh_err edge_tls_check(const char *cert, const char *key, edge_tls_problem *problem);
+mesh_err edge_tls_check(const char *cert, const char *key, edge_tls_problem *problem);
 
 /* Loads the certificate and starts the relay thread. `cert` is a PEM file with the certificate followed by its chain.
  * `key` is a PEM file with the private key, or empty if the key is in `cert`. Both paths are borrowed.
  * Errors, all logged: MESH_IO if a file is unreadable; MESH_MALFORMED if there is no usable certificate and key. */
-MESH_MUST mesh_err edge_tls_new(const char *cert, const char *key, edge_tls **tls_p);
+mesh_err edge_tls_new(const char *cert, const char *key, edge_tls **tls_p);
 /* Flushes pending output to clients for at most EDGE_TLS_STOP_MS, then frees everything. */
 void edge_tls_destroy(edge_tls **tls_p);
 
 /* Takes ownership of the accepted socket fd, and sets *plain_p to a nonblocking socket that carries its plaintext.
  * Closing either socket closes the other. `how` is a set of the flags EDGE_TLS_ALLOW_PLAIN and EDGE_TLS_PROXY.
  * Returns MESH_FULL if descriptors run out; the caller then still owns fd. */
-MESH_MUST mesh_err edge_tls_accept(edge_tls *tls, int fd, unsigned how, int *plain_p);
+mesh_err edge_tls_accept(edge_tls *tls, int fd, unsigned how, int *plain_p);
 /* Encrypts and sends 1 to EDGE_TLS_WRITE_MAX bytes in the calling thread, with the same effect as writing all of them
  * to the socket `plain` of edge_tls_accept. Never blocks. Returns false, and sends nothing, if the relay thread is
  * using the connection, has earlier output for it, or has closed it. The caller then writes to `plain`. The process

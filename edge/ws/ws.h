@@ -43,7 +43,7 @@ typedef struct edge_ws_conf {
 } edge_ws_conf;
 
 /* Returns MESH_IO, and logs it, if libwebsockets or its libuv plugin fails to start. */
-MESH_MUST mesh_err edge_ws_new(const edge_ws_conf *conf, edge_ws **ws_p);
+mesh_err edge_ws_new(const edge_ws_conf *conf, edge_ws **ws_p);
 /* Closes all sockets and their sessions, and runs the loop until libwebsockets has released its handles. Must not be
  * called from a loop callback. */
 void edge_ws_destroy(edge_ws **ws_p);

@@ -27,8 +27,8 @@ typedef struct edge_ws_reassembly_pool {
 /* Appends a chunk to p. `declared` is the number of bytes of the frame that are still to come after this chunk. `max`
  * is the message size limit. Returns MESH_TOO_BIG if the actual or declared size exceeds max, or MESH_FULL if the pool
  * is exhausted. On an error, p is unchanged. */
-MESH_MUST mesh_err edge_ws_reassembly_put(edge_ws_reassembly_pool *pool, edge_ws_reassembly *p, mesh_slice piece,
-                                          uint64_t declared, size_t max);
+mesh_err edge_ws_reassembly_put(edge_ws_reassembly_pool *pool, edge_ws_reassembly *p, mesh_slice piece,
+                                uint64_t declared, size_t max);
 /* Frees the buffer of p, if it has one. */
 void edge_ws_reassembly_drop(edge_ws_reassembly_pool *pool, edge_ws_reassembly *p);
 

@@ -32,7 +32,7 @@ typedef struct mesh_admin_node { /* the callbacks run in the node's own thread *
 /* Starts the server. `at` is HOST:PORT, [IPv6]:PORT, or PORT for 127.0.0.1; port 0 picks a free port. `nodes` is the
  * number of nodes in the process. The server reports "not ready" until every node has called mesh_admin_join. Errors,
  * which are also logged: MESH_MALFORMED if `at` is invalid; MESH_IO if the port cannot be opened. */
-MESH_MUST mesh_err mesh_admin_new(const char *at, size_t nodes, mesh_admin **admin_p);
+mesh_err mesh_admin_new(const char *at, size_t nodes, mesh_admin **admin_p);
 void mesh_admin_destroy(mesh_admin **admin_p);
 const char *mesh_admin_url(const mesh_admin *admin); /* URL for local clients, such as http://127.0.0.1:7901 */
 

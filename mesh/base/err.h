@@ -9,9 +9,12 @@
 #ifndef MESH_ERR_H
 #define MESH_ERR_H
 
+/* A caller must use every mesh_err, or cast it to void. gcc accepts no such cast for MESH_MUST, which marks the results
+ * that are never safe to ignore, such as those of durable writes, verification and decryption. */
 #define MESH_MUST __attribute__((warn_unused_result))
 
-typedef enum mesh_err {
+/* clang-format off */
+typedef enum [[nodiscard]] mesh_err {
     MESH_OK = 0,
     MESH_AGAIN,       /* no result yet; retry later */
     MESH_FULL,        /* a limit was reached; nothing changed */
@@ -28,6 +31,7 @@ typedef enum mesh_err {
     MESH_UNSUPPORTED, /* unsupported version or feature */
     MESH_ERRS
 } mesh_err;
+/* clang-format on */
 
 /* Returns the lower-case name of err, never NULL. */
 const char *mesh_err_name(mesh_err err);

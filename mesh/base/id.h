@@ -50,7 +50,7 @@ bool mesh_qid_chat_valid(const char *qid);
 
 /* Builds "tenant/id". Errors: MESH_MALFORMED if tenant is invalid or id is not a valid user ID; out is then unchanged.
  */
-MESH_MUST mesh_err mesh_qid_make(const char *tenant, const char *id, mesh_qid *out);
+mesh_err mesh_qid_make(const char *tenant, const char *id, mesh_qid *out);
 const char *mesh_qid_bare(const char *qid); /* the part after '/'; borrowed from qid */
 
 /* Derives the ID of the direct chat between users a and b, which are qualified IDs of the same tenant. Their order does

@@ -199,15 +199,15 @@ void mesh_conf_destroy(mesh_conf **conf_p);
  * cluster.hash_key. Retired settings are ignored (conf_retired.c). On error, the buffer `why` receives the location and
  * reason, and `conf` may only be destroyed. Errors: MESH_IO; MESH_MALFORMED for a syntax error, an unknown or duplicate
  * key, an invalid value or a duplicate node. */
-MESH_MUST mesh_err mesh_conf_load(mesh_conf *conf, const char *path, char *why, size_t why_size);
+mesh_err mesh_conf_load(mesh_conf *conf, const char *path, char *why, size_t why_size);
 const char *mesh_conf_path(const mesh_conf *conf); /* the loaded file; empty if none was loaded */
 /* Called once per problem. `what` is one line that begins with the node or setting, and is valid only during the
  * call. */
 typedef void mesh_conf_problem(void *arg, const char *what);
 /* Like mesh_conf_load, but skips unknown settings and keys. `skipped` receives their dotted names, such as edge.later
  * or hook.app.later. */
-MESH_MUST mesh_err mesh_conf_load_known(mesh_conf *conf, const char *path, mesh_conf_problem *skipped, void *arg,
-                                        char *why, size_t why_size);
+mesh_err mesh_conf_load_known(mesh_conf *conf, const char *path, mesh_conf_problem *skipped, void *arg, char *why,
+                              size_t why_size);
 /* Checks that the config describes a working cluster. All roles must be present. Shards must be numbered from 0 without
  * gaps. Each shard must have 1, 3 or 5 stores and, if replicated, survive the loss of a zone. With TCP links, every
  * node needs a public key. Includes mesh_regions_check. Reads no files. Returns the number of problems. */
@@ -244,8 +244,8 @@ void mesh_conf_dump(const mesh_conf *conf, FILE *to); /* prints every setting wi
 /* These return the value of a setting. `name` is "section.key" and must be a known setting (asserted). With
  * cluster.accounts = on, the value of cluster.users is always `known`. */
 int64_t mesh_conf_int(const mesh_conf *conf, const char *name);
-const char *mesh_conf_str(const mesh_conf *conf, const char *name);                     /* borrowed */
-MESH_MUST mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *value); /* MESH_MALFORMED if invalid */
+const char *mesh_conf_str(const mesh_conf *conf, const char *name);           /* borrowed */
+mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *value); /* MESH_MALFORMED if invalid */
 
 /* Returns true if the config file, the environment or mesh_conf_set has set `name`, even to its default value. */
 bool mesh_conf_is_explicit(const mesh_conf *conf, const char *name);
@@ -268,7 +268,7 @@ size_t mesh_conf_shards(const mesh_conf *conf);                    /* highest sh
 size_t mesh_conf_stores(const mesh_conf *conf, uint32_t shard, mesh_peer stores[MESH_REPLICAS_MAX]);
 /* Appends a copy of node to the node list. Errors: MESH_FULL if there are already MESH_NODES_MAX nodes; MESH_MALFORMED
  * if a field is invalid; MESH_CONFLICT if another node has the same name, key or endpoint. */
-MESH_MUST mesh_err mesh_conf_add_node(mesh_conf *conf, const mesh_node_conf *node);
+mesh_err mesh_conf_add_node(mesh_conf *conf, const mesh_node_conf *node);
 /* Computes the endpoint on which a router publishes hints: best-effort updates such as typing indicators
  * (mesh/link/hint_socket.h). Its port is the router's port plus router.hints_offset, or minus the offset if the sum
  * exceeds 65535. Returns false if the node publishes no hints. */
@@ -280,7 +280,7 @@ bool mesh_conf_one_process(const mesh_conf *conf);
  * socket, <dir>/<name>. Also adds the node "operator", and the node "push1" if there is no push node. `parley serve`
  * and the operator command must both call it with the same directory. Errors: MESH_TOO_BIG if dir is longer than 24
  * bytes, and the errors of mesh_conf_add_node. */
-MESH_MUST mesh_err mesh_conf_open_local(mesh_conf *conf, const char *dir);
+mesh_err mesh_conf_open_local(mesh_conf *conf, const char *dir);
 const char *mesh_role_name(mesh_role role);
 
 /* ---- adding nodes at run time (conf_growth.c) ---- */
@@ -291,7 +291,7 @@ void mesh_conf_allow_growth(mesh_conf *conf);
  * valid. On error, nothing changes and `why` receives the reason. Errors: MESH_CONFLICT if `next` belongs to another
  * cluster, adds an operator, or changes, reorders or omits a node; MESH_MALFORMED if mesh_conf_check rejects `next`;
  * MESH_FULL if `next` has more than mesh_conf_capacity nodes. */
-MESH_MUST mesh_err mesh_conf_grow(mesh_conf *conf, const mesh_conf *next, char *why, size_t why_size);
+mesh_err mesh_conf_grow(mesh_conf *conf, const mesh_conf *next, char *why, size_t why_size);
 
 /* ---- tenants, their families and their limits (conf_tenants.c) ---- */
 /* Returns true if cluster.tenants has exactly this word, which is a tenant or a family. */
@@ -305,7 +305,7 @@ bool mesh_conf_has_tenant(const mesh_conf *conf, const char *name);
 size_t mesh_conf_named_tenants(const mesh_conf *conf);
 /* Sets one limit of a tenant or a family. Errors: MESH_NOT_FOUND for an unknown key; MESH_MALFORMED for an invalid name
  * or value; MESH_FULL if there are already MESH_TENANTS_MAX tenants. */
-MESH_MUST mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value);
+mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value);
 /* Returns the first that is set: the tenant's own limit, that of its family, or the global setting. MESH_TENANT_SOCKETS
  * has no global setting, so a tenant without that limit gets MESH_TENANT_UNSET. */
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit);
@@ -316,7 +316,7 @@ const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i);
 /* A plan is a section with the same keys, which a tenant's row selects (mesh/msg/tenant_table.h). Its name follows the
  * rules for tenants. Adds the plan if needed, and sets one limit unless `key` is NULL. The errors are those of
  * mesh_conf_set_tenant. */
-MESH_MUST mesh_err mesh_conf_set_plan(mesh_conf *conf, const char *plan, const char *key, const char *value);
+mesh_err mesh_conf_set_plan(mesh_conf *conf, const char *plan, const char *key, const char *value);
 bool mesh_conf_has_plan(const mesh_conf *conf, const char *plan);
 bool mesh_conf_any_plan_sets(const mesh_conf *conf, mesh_tenant_limit limit);
 /* Returns the limit that `plan` gives to `tenant`, which replaces that of its family and the global setting. Returns
@@ -327,15 +327,15 @@ int64_t mesh_conf_plan(const mesh_conf *conf, const char *plan, const char *tena
 /* Appends a copy of hook to the webhook list. Errors: MESH_FULL if there are already MESH_HOOKS_MAX webhooks;
  * MESH_MALFORMED if a field is invalid; MESH_CONFLICT if the name is taken. Adding a second moderation webhook
  * (before_default is set) or a second webhook with undelivered_s is also a MESH_CONFLICT. */
-MESH_MUST mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hook);
+mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hook);
 size_t mesh_conf_webhooks(const mesh_conf *conf);
 const mesh_hook_conf *mesh_conf_hook(const mesh_conf *conf, size_t i); /* NULL past the end */
 /* Sets the secret file path of webhook i. Errors: MESH_MALFORMED. */
-MESH_MUST mesh_err mesh_conf_hook_secret(mesh_conf *conf, size_t i, const char *path);
+mesh_err mesh_conf_hook_secret(mesh_conf *conf, size_t i, const char *path);
 const mesh_hook_conf *mesh_conf_moderation_hook(const mesh_conf *conf); /* the moderation webhook, or NULL */
 /* Parses an event list such as "message joined left". Errors: MESH_MALFORMED if the list is empty or has an unknown
  * event; *events_p is then unchanged. */
-MESH_MUST mesh_err mesh_conf_webhooks_parse_events(const char *text, uint32_t *events_p);
+mesh_err mesh_conf_webhooks_parse_events(const char *text, uint32_t *events_p);
 const char *mesh_conf_webhooks_event_name(unsigned kind); /* the event's name in the config; empty if it has none */
 
 #endif

@@ -80,12 +80,12 @@ const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line);
 /* Returns a webhook without keys. mesh_conf_webhooks_put applies the defaults of those that stay unset. */
 mesh_hook_conf mesh_conf_webhooks_blank(void);
 /* Like mesh_conf_add_hook, but replaces webhook `at` if that exists. Requires at <= conf->n_hooks. */
-MESH_MUST mesh_err mesh_conf_webhooks_put(mesh_conf *conf, size_t at, const mesh_hook_conf *hook);
+mesh_err mesh_conf_webhooks_put(mesh_conf *conf, size_t at, const mesh_hook_conf *hook);
 const char *mesh_conf_webhooks_problem(mesh_err err); /* describes an error of mesh_conf_webhooks_put */
 extern const char *const mesh_conf_webhooks_keys[];   /* the keys of a webhook section; ends with NULL */
 /* Applies the variables PARLEY_HOOK_<NAME>_<SETTING>. Each gets a note (notes.h). Returns MESH_MALFORMED, with the
  * reason in `why`, if they make a webhook invalid. */
-MESH_MUST mesh_err mesh_conf_hook_variables_load(mesh_conf *conf, char *why, size_t why_size);
+mesh_err mesh_conf_hook_variables_load(mesh_conf *conf, char *why, size_t why_size);
 /* Splits `text`, the <NAME>_<SETTING> of such a variable. Returns the key, or NULL if either part is invalid. */
 const char *mesh_conf_hook_variables_split(const char *text, char name[MESH_NODE_NAME_MAX + 1]);
 /* Applies one key of a webhook section to hook. Returns false on error. Sets *known to whether the key exists. */

@@ -29,7 +29,7 @@ typedef struct mesh_webhook_verdict { /* the caller frees body and refuse; if bo
 /* Parses the backend's moderation response. A field that is null or "" counts as absent. If `refuse` is present, all
  * other fields are ignored. Invalid JSON with a `body` counts as a rejection. For any other invalid response,
  * returns MESH_MALFORMED and sets only verdict->invalid. */
-MESH_MUST mesh_err mesh_webhook_json_read(mesh_slice answer, mesh_webhook_verdict *verdict);
+mesh_err mesh_webhook_json_read(mesh_slice answer, mesh_webhook_verdict *verdict);
 /* Returns true if the response ends inside a JSON object or array. Without a declared length, that is the only sign
  * that it was cut off. */
 bool mesh_webhook_json_is_truncated(mesh_slice answer);

@@ -20,7 +20,6 @@ void mesh_webhook_id(mesh_slice body, char id[MESH_HOOK_ID]);
 /* Signs the webhook once with each secret, and appends the signatures to `out`, separated by spaces. `secrets` is the
  * text of the secret file, which has one secret per line. Returns MESH_MALFORMED if a secret is invalid, or if there
  * are none or more than MESH_HOOK_SECRETS. */
-MESH_MUST mesh_err mesh_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, mesh_slice body,
-                                     mesh_buf *out);
+mesh_err mesh_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, mesh_slice body, mesh_buf *out);
 
 #endif

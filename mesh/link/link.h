@@ -61,14 +61,14 @@ typedef struct mesh_link_handler {
 /* Starts the process's ZAP handler, which authenticates connecting nodes, and tests that it rejects a random key.
  * Secret keys are read from keys_dir/<name>.key. Call once, before creating any link. Not needed if all endpoints are
  * inproc. Errors: MESH_IO if there is no key file; MESH_DENIED if the random key was accepted. */
-MESH_MUST mesh_err mesh_link_setup(const mesh_conf *conf, const char *keys_dir);
+mesh_err mesh_link_setup(const mesh_conf *conf, const char *keys_dir);
 void mesh_link_teardown(void);
 
 /* Creates the link of node `self` and binds its endpoint, if it has one. `boot` is a random ID that differs on every
  * start. If `loop` is NULL, the caller must run mesh_link_receive and mesh_link_tick itself. Errors: MESH_IO if the
  * endpoint cannot be bound or the node's key cannot be read. */
-MESH_MUST mesh_err mesh_link_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer self, uint64_t boot,
-                                 const mesh_link_handler *handler, void *arg, mesh_link **link_p);
+mesh_err mesh_link_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer self, uint64_t boot,
+                       const mesh_link_handler *handler, void *arg, mesh_link **link_p);
 void mesh_link_destroy(mesh_link **link_p);
 void mesh_link_dial(mesh_link *link, mesh_peer peer); /* dials until the peer is up, and redials after each `down` */
 /* Allows this process to add nodes to conf at run time. Call this only in a process that runs a single node, before
@@ -110,7 +110,7 @@ mesh_ms mesh_link_tick(mesh_link *link, mesh_time now);
 
 /* Generates a key pair. Writes the secret key to <keys_dir>/<name>.key (mode 0600) and the z85-encoded public key to
  * public_key. Errors: MESH_IO. */
-MESH_MUST mesh_err mesh_link_make_key(const char *keys_dir, const char *name, char public_key[41]);
+mesh_err mesh_link_make_key(const char *keys_dir, const char *name, char public_key[41]);
 /* Derives the public key from the secret key in a file, without checking the file's permissions. Returns false if the
  * file cannot be read or is not a key. */
 bool mesh_link_public_key(const char *path, char public_key[41]);

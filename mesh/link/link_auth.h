@@ -28,16 +28,16 @@ void mesh_link_auth_admit(const mesh_node_conf *node);
 const char *mesh_link_auth_server_key(const mesh_node_conf *node, uint64_t attempt);
 /* Reads the keys of a local node. Call after mesh_link_setup. Errors: MESH_IO if the key file is missing, is accessible
  * to others, contains no key, or does not match the public key in the config. The reason is logged. */
-MESH_MUST mesh_err mesh_link_auth_own(const mesh_node_conf *node, mesh_link_keys *keys);
+mesh_err mesh_link_auth_own(const mesh_node_conf *node, mesh_link_keys *keys);
 /* Like mesh_link_make_key, but the secret key is HMAC-SHA256(seed, name), and is not saved if keys_dir is NULL. The
  * derivation must never change, because the nodes of two releases run it during an upgrade. */
-MESH_MUST mesh_err mesh_link_keys_derive(mesh_slice seed, const char *name, const char *keys_dir,
-                                         char public_key[MESH_LINK_KEY_SIZE]);
+mesh_err mesh_link_keys_derive(mesh_slice seed, const char *name, const char *keys_dir,
+                               char public_key[MESH_LINK_KEY_SIZE]);
 /* Configures socket as a CURVE server with these keys, with the ZAP handler authenticating every connection. Call
  * before binding. */
 void mesh_link_auth_guard(void *socket, const mesh_link_keys *keys);
 
 /* Reads a secret key file. Errors: MESH_IO; the reason is logged. */
-MESH_MUST mesh_err mesh_link_keys_read(const char *keys_dir, const char *name, mesh_link_keys *keys);
+mesh_err mesh_link_keys_read(const char *keys_dir, const char *name, mesh_link_keys *keys);
 
 #endif

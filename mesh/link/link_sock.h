@@ -62,7 +62,7 @@ mesh_link_event mesh_link_sock_event(mesh_link_sock *sock);
 /* Reads the next frame into `frame`, which the caller has initialized. rid receives the sender's identity, and is NULL
  * for a dialing socket. Errors: MESH_AGAIN if there is no frame; MESH_MALFORMED if the message had the wrong number of
  * parts and was discarded; MESH_CLOSED if the context is shutting down. */
-MESH_MUST mesh_err mesh_link_sock_receive(mesh_link_sock *sock, zmq_msg_t *rid, zmq_msg_t *frame);
+mesh_err mesh_link_sock_receive(mesh_link_sock *sock, zmq_msg_t *rid, zmq_msg_t *frame);
 /* Sends one frame without blocking. `rid` is the receiver's routing ID on a listening socket, or NULL on a dialing
  * socket. */
 mesh_link_sent mesh_link_sock_send(mesh_link_sock *sock, const char *rid, zmq_msg_t *frame);

@@ -21,7 +21,7 @@ void mesh_ring_destroy(mesh_ring **ring_p);
 /* Adopts a newer ring. A router that is missing from this node's config gets no slots. mesh_ring_message still lists
  * such a router, because other nodes may have it in their configs. Errors leave the ring unchanged: MESH_STALE if the
  * epoch of `from` is not higher than the current one; MESH_MALFORMED if the slot map has an invalid range. */
-MESH_MUST mesh_err mesh_ring_set(mesh_ring *ring, const Mesh__Ring *from);
+mesh_err mesh_ring_set(mesh_ring *ring, const Mesh__Ring *from);
 /* Call after nodes were added to the config. Returns true if the ring already named one of the new nodes as a router.
  * That router now receives its slots. */
 bool mesh_ring_nodes_added(mesh_ring *ring);

@@ -33,8 +33,8 @@ typedef struct mesh_tenant_sync {
 /* Like mesh_ring_message, with the table's version. */
 Mesh__Ring *mesh_tenant_sync_announce(const mesh_tenant_table *table, const mesh_ring *own, mesh_arena *arena);
 /* Responds to a pull, unless this node is still loading the table. Errors: MESH_MALFORMED. */
-MESH_MUST mesh_err mesh_tenant_sync_serve(const mesh_turn *turn, const mesh_tenant_table *table, const mesh_ring *own,
-                                          mesh_peer from, const Mesh__TenantPull *pull);
+mesh_err mesh_tenant_sync_serve(const mesh_turn *turn, const mesh_tenant_table *table, const mesh_ring *own,
+                                mesh_peer from, const Mesh__TenantPull *pull);
 
 /* ---- the receiver ---- */
 
@@ -48,8 +48,8 @@ void mesh_tenant_sync_confirm(mesh_tenant_table *table, const mesh_ring *own, co
  * ring serves no requests, so a restart never admits a suspended tenant. */
 bool mesh_tenant_sync_is_loading(const mesh_tenant_table *table, const mesh_ring *own, const Mesh__Ring *ring);
 /* Returns MESH_OK if the diff should be applied. Errors: MESH_MALFORMED; MESH_STALE if it is old or was not pulled. */
-MESH_MUST mesh_err mesh_tenant_sync_check(const mesh_tenant_sync *sync, const mesh_tenant_table *table,
-                                          const mesh_ring *own, const Mesh__TenantDiff *diff);
+mesh_err mesh_tenant_sync_check(const mesh_tenant_sync *sync, const mesh_tenant_table *table, const mesh_ring *own,
+                                const Mesh__TenantDiff *diff);
 /* Call after applying a diff. Sends another pull if more is missing. */
 void mesh_tenant_sync_on_applied(const mesh_turn *turn, mesh_tenant_sync *sync, const mesh_tenant_table *table,
                                  const mesh_ring *own);

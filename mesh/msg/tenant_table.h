@@ -42,7 +42,7 @@ int64_t mesh_tenant_table_policy(const mesh_tenant_table *table, const mesh_conf
 
 /* Applies a change with a valid name and plan, and sets *bucket_p to the index of the row's bucket. The caller then
  * sets the version. Errors: MESH_FULL if there is no room for a new row. */
-MESH_MUST mesh_err mesh_tenant_table_set(mesh_tenant_table *table, const Mesh__TenantSet *set, uint32_t *bucket_p);
+mesh_err mesh_tenant_table_set(mesh_tenant_table *table, const Mesh__TenantSet *set, uint32_t *bucket_p);
 /* Declares the current rows to be this version. */
 void mesh_tenant_table_set_version(mesh_tenant_table *table, uint64_t epoch, uint64_t number);
 
@@ -67,7 +67,7 @@ bool mesh_tenant_table_diff_valid(const Mesh__TenantDiff *diff);
 typedef void mesh_tenant_table_on_change(void *arg, const char *name);
 /* Adopts the diff's buckets and version. on_change may be NULL. Errors leave the table unchanged: MESH_MALFORMED;
  * MESH_STALE if the table is newer. */
-MESH_MUST mesh_err mesh_tenant_table_apply(mesh_tenant_table *table, const Mesh__TenantDiff *diff,
-                                           mesh_tenant_table_on_change *on_change, void *arg);
+mesh_err mesh_tenant_table_apply(mesh_tenant_table *table, const Mesh__TenantDiff *diff,
+                                 mesh_tenant_table_on_change *on_change, void *arg);
 
 #endif

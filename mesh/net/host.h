@@ -17,7 +17,7 @@ typedef struct mesh_host {
 
 /* Splits an address into host name and port. Errors: MESH_MALFORMED if the port is missing or an IPv6 address has no
  * brackets. */
-MESH_MUST mesh_err mesh_host_split(const char *text, mesh_host *host);
+mesh_err mesh_host_split(const char *text, mesh_host *host);
 /* Resolves host to the addresses to listen on, or returns NULL if it has none. Blocks during the DNS lookup. The caller
  * frees the result with freeaddrinfo. */
 struct addrinfo *mesh_host_find(const mesh_host *host);

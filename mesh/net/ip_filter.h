@@ -29,7 +29,7 @@ typedef struct mesh_allow {
 
 /* Parses a space-separated list of addresses and ADDRESS/BITS ranges, such as push.allow. Errors: MESH_MALFORMED;
  * MESH_FULL. */
-MESH_MUST mesh_err mesh_ip_filter_parse(const char *text, mesh_allow *allow);
+mesh_err mesh_ip_filter_parse(const char *text, mesh_allow *allow);
 /* Returns true if address is public or in allow. */
 bool mesh_ip_filter_permits(const mesh_allow *allow, const struct sockaddr *address);
 /* Returns true if address is in allow. An IPv4-mapped IPv6 address is matched as its IPv4 address. */

@@ -26,7 +26,7 @@ typedef struct mesh_lws {
 /* Creates a context with one vhost. `loop` is borrowed. `info` must not request a listening port. The context uses
  * `info` plus the loop and the libwebsockets options for libuv and explicit vhosts. Errors: MESH_IO if libwebsockets
  * fails to start. */
-MESH_MUST mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_creation_info *info);
+mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_creation_info *info);
 
 /* Closes all connections and frees the context. Runs the loop, so it must not be called from a callback of the loop.
  * Does nothing if lws is not open. */

@@ -19,11 +19,11 @@ mesh_err mesh_file_error(void); /* maps the current errno to an error; never MES
 
 /* Appends the whole file to out. Returns MESH_TOO_BIG if the file exceeds max bytes, or one of the errors above. On
  * error, out is unchanged. */
-MESH_MUST mesh_err mesh_file_read(const char *path, size_t max, mesh_buf *out);
+mesh_err mesh_file_read(const char *path, size_t max, mesh_buf *out);
 /* Appends the bytes from `offset` to the end of the file. On error, out is unchanged. */
-MESH_MUST mesh_err mesh_file_read_from(const char *path, uint64_t offset, mesh_buf *out);
+mesh_err mesh_file_read_from(const char *path, uint64_t offset, mesh_buf *out);
 /* Copies a file of any size to `to`, which must not exist, and syncs it. On error, a partial copy may remain. */
-MESH_MUST mesh_err mesh_file_copy(const char *from, const char *to, unsigned mode);
+mesh_err mesh_file_copy(const char *from, const char *to, unsigned mode);
 /* Atomically creates or replaces the file at path with these bytes and this mode. The data is written to `<path>.new`,
  * synced and renamed. On error, the old file remains. */
 MESH_MUST mesh_err mesh_file_write(const char *path, unsigned mode, mesh_slice bytes);
@@ -31,7 +31,7 @@ MESH_MUST mesh_err mesh_file_write(const char *path, unsigned mode, mesh_slice b
 MESH_MUST mesh_err mesh_file_rename(const char *from, const char *to);
 MESH_MUST mesh_err mesh_file_sync(const char *path); /* fsync of a file or directory */
 /* Creates the directory and any missing parents with mode 0700. Existing directories are unchanged. */
-MESH_MUST mesh_err mesh_file_make_dirs(const char *path);
+mesh_err mesh_file_make_dirs(const char *path);
 MESH_MUST mesh_err mesh_file_sync_parent(const char *path); /* syncs the directory that contains path */
 typedef struct mesh_file_stamp {                            /* all zero if the file does not exist */
     dev_t device;

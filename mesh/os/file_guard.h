@@ -21,7 +21,7 @@ void mesh_file_guard_print_stats(const char *node, mesh_buf *out); /* of the cal
 /* ---- for mesh/os/file.c; outside a guard, these access the disk directly ---- */
 
 typedef mesh_err mesh_file_guard_reader(const char *path, size_t max, mesh_buf *out);
-MESH_MUST mesh_err mesh_file_guard_read(mesh_file_guard_reader *reader, const char *path, size_t max, mesh_buf *out);
+mesh_err mesh_file_guard_read(mesh_file_guard_reader *reader, const char *path, size_t max, mesh_buf *out);
 /* Gets the latest known status of a file, which is all zero if it is missing. Returns false if none is known yet. The
  * status only serves to detect changes: its ctime also advances when a read times out, so that the caller retries. */
 bool mesh_file_guard_stat(const char *path, struct stat *st);

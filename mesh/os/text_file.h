@@ -9,7 +9,7 @@
 
 /* Appends the normalized text of a file of at most max bytes to out. Errors: as mesh_file_read, and
  * MESH_MALFORMED with errno EILSEQ for UTF-16 without a byte order mark, which is also logged. */
-MESH_MUST mesh_err mesh_text_file_read(const char *path, size_t max, mesh_buf *out);
+mesh_err mesh_text_file_read(const char *path, size_t max, mesh_buf *out);
 /* Like mesh_text_file_decode, but also converts CRLF and CR to LF. Removes a byte order mark from the start of every
  * line, because concatenated files have several. */
 void mesh_text_file_normalize(mesh_slice bytes, mesh_buf *out);

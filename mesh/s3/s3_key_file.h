@@ -8,6 +8,6 @@
 #define MESH_S3_KEY_FILE_RULE "must have the access key ID, the secret key and optionally a session token, one per line"
 
 /* Replaces the credentials in *s3. On error, *s3 is unchanged. Errors: MESH_MALFORMED, and those of mesh/os/file.h. */
-MESH_MUST mesh_err mesh_s3_key_file_load(const char *path, mesh_s3 *s3);
+mesh_err mesh_s3_key_file_load(const char *path, mesh_s3 *s3);
 
 #endif

@@ -53,7 +53,7 @@ typedef struct mesh_s3_request {
 
 /* Parses an access key ID, a secret key and an optional session token, separated by spaces or a newline. Errors:
  * MESH_MALFORMED. */
-MESH_MUST mesh_err mesh_s3_read_key(mesh_slice text, mesh_s3 *s3);
+mesh_err mesh_s3_read_key(mesh_slice text, mesh_s3 *s3);
 /* Returns true if temporary credentials are missing or have expired. */
 bool mesh_s3_is_expired(const mesh_s3 *s3, mesh_ms wall);
 void mesh_s3_set_prefix(mesh_s3 *s3, const char *setting); /* adds the final slash if the setting lacks it */

@@ -45,12 +45,12 @@
 /* Unpacks one message of type desc. *out_p is valid until the arena is reset. Input that no encoder would produce, such
  * as a duplicate singular field or two members of a oneof, is rejected. Errors: MESH_MALFORMED; *out_p is then
  * unchanged. */
-MESH_MUST mesh_err mesh_wire_unpack(const ProtobufCMessageDescriptor *desc, mesh_slice bytes, mesh_arena *arena,
-                                    ProtobufCMessage **out_p);
+mesh_err mesh_wire_unpack(const ProtobufCMessageDescriptor *desc, mesh_slice bytes, mesh_arena *arena,
+                          ProtobufCMessage **out_p);
 /* Like mesh_wire_unpack, but without the limit of MESH_WIRE_ELEMENTS. Use it only for stored rows: that limit protects
  * a node from its peers, and a store must be able to read every row that it has written. */
-MESH_MUST mesh_err mesh_wire_unpack_stored(const ProtobufCMessageDescriptor *desc, mesh_slice bytes, mesh_arena *arena,
-                                           ProtobufCMessage **out_p);
+mesh_err mesh_wire_unpack_stored(const ProtobufCMessageDescriptor *desc, mesh_slice bytes, mesh_arena *arena,
+                                 ProtobufCMessage **out_p);
 /* For bytes that mesh_wire_unpack has rejected: returns the duplicate singular field or the second member of a oneof,
  * or NULL if the cause is a different one. */
 const ProtobufCFieldDescriptor *mesh_wire_find_duplicate(const ProtobufCMessageDescriptor *desc, mesh_slice bytes,
@@ -82,14 +82,14 @@ typedef struct mesh_frame_reader {
 } mesh_frame_reader;
 /* Starts reading the messages of a frame. Errors: MESH_MALFORMED if the frame is empty or too large; MESH_UNSUPPORTED
  * if its version is not MESH_FRAME_VERSION. */
-MESH_MUST mesh_err mesh_frame_open(mesh_frame_reader *r, mesh_slice frame);
+mesh_err mesh_frame_open(mesh_frame_reader *r, mesh_slice frame);
 /* Unpacks the next message. *msg_p borrows from arena. If packed_p is not NULL, it receives the message's raw bytes,
  * borrowed from the frame. Errors: MESH_AGAIN at the end of the frame; MESH_MALFORMED. */
-MESH_MUST mesh_err mesh_frame_next(mesh_frame_reader *r, mesh_arena *arena, Mesh__Msg **msg_p, mesh_slice *packed_p);
+mesh_err mesh_frame_next(mesh_frame_reader *r, mesh_arena *arena, Mesh__Msg **msg_p, mesh_slice *packed_p);
 
 /* Skips the next message without unpacking or validating it. Stores the message's kind in *kind_p. The kind is the
  * field number of the `body` member that is set, or 0 if none is set. Errors: as for mesh_frame_next. */
-MESH_MUST mesh_err mesh_frame_next_kind(mesh_frame_reader *r, unsigned *kind_p);
+mesh_err mesh_frame_next_kind(mesh_frame_reader *r, unsigned *kind_p);
 
 /* Returns the name of a Msg's kind for logging, such as "send" or "attach", or "none" if it has no body. */
 const char *mesh_msg_kind_name(const Mesh__Msg *msg);

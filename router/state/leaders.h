@@ -58,6 +58,6 @@ void router_leaders_unresponsive(router_leaders *leaders, mesh_peer store, mesh_
 bool router_leaders_full(router_leaders *leaders, mesh_peer store, bool full);
 /* Records that the store is the leader in `term`. Returns MESH_STALE and changes nothing if a later term is known or
  * the store is down. */
-MESH_MUST mesh_err router_leaders_leading(router_leaders *leaders, mesh_peer store, uint64_t term);
+mesh_err router_leaders_leading(router_leaders *leaders, mesh_peer store, uint64_t term);
 
 #endif

@@ -22,7 +22,7 @@ void router_retry_ring(const mesh_turn *turn, router_core *core); /* call after 
 void router_retry_up(const mesh_turn *turn, router_core *core, mesh_peer store);
 void router_retry_down(const mesh_turn *turn, router_core *core, mesh_peer store);
 /* Handles a store's announcement that it is the leader. Returns the same errors as router_leaders_leading. */
-MESH_MUST mesh_err router_retry_leading(const mesh_turn *turn, router_core *core, mesh_peer store, uint64_t term);
+mesh_err router_retry_leading(const mesh_turn *turn, router_core *core, mesh_peer store, uint64_t term);
 /* Runs the retry timers. Returns the time of the next call. */
 mesh_ms router_retry_turn(const mesh_turn *turn, router_core *core);
 

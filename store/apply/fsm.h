@@ -8,8 +8,8 @@
 /* Creates the state machine and loads its state. On failure, `why` describes the problem. Errors: MESH_CORRUPT;
  * MESH_CONFLICT if the rows belong to another cluster; MESH_UNSUPPORTED if a newer version has applied entries that
  * this one does not support. */
-MESH_MUST mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh_stats *stats,
-                                 store_fsm **fsm_p, char *why, size_t why_size);
+mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh_stats *stats, store_fsm **fsm_p,
+                       char *why, size_t why_size);
 void store_fsm_destroy(store_fsm **fsm_p);
 
 /* Returns the leader's time at the start of a log entry's payload, which must have STORE_STAMP_SIZE bytes. */

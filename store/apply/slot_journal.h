@@ -55,12 +55,12 @@ typedef struct store_slot_journal_part {
 /* Fills `changes` for a SlotRows message from the journal rows after the key `after`. The message already has `used`
  * bytes and may grow to STORE_SLOT_PART bytes. On return, *part describes the journal rows that were read; part->rows
  * must be 0 before the call. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_slot_journal_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh_slice after,
-                                           size_t used, mesh_buf *changes, store_slot_journal_part *part);
+mesh_err store_slot_journal_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh_slice after, size_t used,
+                                 mesh_buf *changes, store_slot_journal_part *part);
 
 /* Takes the first change from *rest. Errors: MESH_AGAIN at the end; MESH_MALFORMED. */
-MESH_MUST mesh_err store_slot_journal_next_change(mesh_slice *rest, store_slot_change *change, mesh_slice *key,
-                                                  mesh_slice *value);
+mesh_err store_slot_journal_next_change(mesh_slice *rest, store_slot_change *change, mesh_slice *key,
+                                        mesh_slice *value);
 
 /* Returns true if part->changes is well formed and touches only rows of part->slot. */
 bool store_slot_journal_is_valid(const Mesh__SlotRows *part);

@@ -7,7 +7,7 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Loads the state of all slots. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_slot_load(store_fsm *fsm);
+mesh_err store_slot_load(store_fsm *fsm);
 void store_slot_save(store_fsm *fsm, mesh_slot slot);
 void store_slot_set_after(store_slot *s, mesh_slice key);
 
@@ -38,13 +38,12 @@ bool store_slot_has(mesh_slot slot, mesh_slice key);
 
 /* Converts a row's value to the form in which it is sent to the new shard. *value may then point into `whole`. Errors:
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_slot_export_row(store_fsm *fsm, mesh_arena *arena, mesh_slice key, mesh_slice *value,
-                                         mesh_buf *whole);
+mesh_err store_slot_export_row(store_fsm *fsm, mesh_arena *arena, mesh_slice key, mesh_slice *value, mesh_buf *whole);
 
 /* Builds the next part for the new shard: the slot's rows with keys above `after`, in ascending order, up to
  * STORE_SLOT_PART bytes. Inbox rows contain their full entry. Sets *last if no rows remain. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_slot_part(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh_slice after, mesh_buf *rows,
-                                   bool *last);
+mesh_err store_slot_part(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh_slice after, mesh_buf *rows,
+                         bool *last);
 
 /* Returns true if a slot in this state is completely where the slot map puts it. `mapped_here` is the map's answer. */
 static inline bool store_slot_is_settled(unsigned state, bool mapped_here)

@@ -37,8 +37,8 @@ bool store_archive_object_parse(const char *name, uint64_t *first_p, uint64_t *s
 void store_archive_object_pack(const void *header, mesh_slice body, mesh_buf *out);
 /* The header borrows from `arena`, and the body from `bytes`. `desc` and `body_p` may be NULL. Errors: MESH_MALFORMED.
  */
-MESH_MUST mesh_err store_archive_object_unpack(mesh_slice bytes, const ProtobufCMessageDescriptor *desc,
-                                               mesh_arena *arena, void *header_p, mesh_slice *body_p);
+mesh_err store_archive_object_unpack(mesh_slice bytes, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
+                                     void *header_p, mesh_slice *body_p);
 
 typedef struct store_archive_object { /* an object that is yet to be stored */
     struct store_archive_object *next;

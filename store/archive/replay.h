@@ -26,12 +26,12 @@ void store_replay_fini(store_replay *replay);
 
 /* Applies the entries of a log object that the rows lack. Errors: MESH_AGAIN if a limit has stopped it; MESH_MALFORMED;
  * MESH_STALE if the object starts after a gap; those of store_fsm_apply and store_kv_wait. */
-MESH_MUST mesh_err store_replay_apply(store_replay *replay, mesh_slice object);
+mesh_err store_replay_apply(store_replay *replay, mesh_slice object);
 /* Returns the changes so far, and at least the first. They are borrowed until the next call. */
 const store_replay_change *store_replay_changes(store_replay *replay, size_t *n_p);
 
 /* Deletes the rows that are local to a replica, so that the database has a backup's digest, and waits for the disk.
  * The record of deleted text that is still to be purged stays. Errors: as store_kv_error. */
-MESH_MUST mesh_err store_replay_finish(store_kv *kv);
+mesh_err store_replay_finish(store_kv *kv);
 
 #endif

@@ -18,7 +18,7 @@ store_cold_conf store_cold_workers_conf(const mesh_conf *conf); /* the settings 
 
 /* Validates the settings and tries to create cold.dir. An unreachable cold store is not an error. `loop` is borrowed,
  * and is woken whenever a job finishes. Errors: MESH_MALFORMED (logged). */
-MESH_MUST mesh_err store_cold_workers_new(const mesh_conf *conf, mesh_loop *loop, store_cold_workers **workers_p);
+mesh_err store_cold_workers_new(const mesh_conf *conf, mesh_loop *loop, store_cold_workers **workers_p);
 /* Aborts and destroys all jobs. Waits at most two seconds for a thread that hangs in the file system. */
 void store_cold_workers_destroy(store_cold_workers **workers_p);
 

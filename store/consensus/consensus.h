@@ -112,9 +112,9 @@ typedef struct store_consensus_conf {
  * machine has applied, or 0. Committed entries above that index are passed to `committed`, possibly before this
  * function returns. Errors: MESH_CORRUPT if the log has a gap or the rows are inconsistent; MESH_CONFLICT if the data
  * belongs to another cluster; MESH_UNSUPPORTED if the data has another format; kv's own error if kv has failed. */
-MESH_MUST mesh_err store_consensus_open(const store_consensus_conf *conf, store_kv *kv, uint64_t applied, mesh_time now,
-                                        store_committed *committed, void *arg, store_consensus **cons_p, char *why,
-                                        size_t why_size);
+mesh_err store_consensus_open(const store_consensus_conf *conf, store_kv *kv, uint64_t applied, mesh_time now,
+                              store_committed *committed, void *arg, store_consensus **cons_p, char *why,
+                              size_t why_size);
 void store_consensus_close(store_consensus **cons_p);
 /* Returns the Raft ID stored in the database. Returns 0 only if the database is empty, in which case
  * store_consensus_open would create a new replica. An unreadable ID yields a nonzero value, so that it is not
@@ -130,7 +130,7 @@ MESH_MUST mesh_err store_consensus_submit(store_consensus *cons, mesh_slice payl
  * call the `committed` callback. Errors: MESH_MALFORMED if no correct replica would send the message; MESH_STALE if the
  * message is outdated or addressed to another replica, or if this replica currently accepts no messages; kv's own error
  * if kv has failed. */
-MESH_MUST mesh_err store_consensus_receive(store_consensus *cons, const Mesh__Raft *msg, mesh_time now);
+mesh_err store_consensus_receive(store_consensus *cons, const Mesh__Raft *msg, mesh_time now);
 /* Processes completed disk writes and timeouts, and passes newly committed entries to the `committed` callback. Call
  * it when the database has completed a write, and at the time that store_consensus_deadline returns. */
 void store_consensus_step(store_consensus *cons, mesh_time now);
@@ -248,8 +248,7 @@ bool store_consensus_lost_entries(const store_consensus *cons);
  * Errors: MESH_STALE if this replica is not the leader; MESH_AGAIN if another change or a catch-up is in progress, this
  * leader has not committed an entry yet, or a new voter has not received the current configuration; MESH_CONFLICT if
  * the list is not a valid configuration; MESH_DENIED if more than one member differs or the change is not allowed. */
-MESH_MUST mesh_err store_consensus_change(store_consensus *cons, const store_replica_role *list, size_t n,
-                                          mesh_time now);
+mesh_err store_consensus_change(store_consensus *cons, const store_replica_role *list, size_t n, mesh_time now);
 /* Returns true if the current configuration is not known to be committed. */
 bool store_consensus_changing(const store_consensus *cons);
 /* Copies up to cap members of the current configuration to list and returns the total number of members. The addresses
@@ -266,12 +265,12 @@ typedef enum store_catch_up {
 /* Starts tracking whether a non-voting member catches up with the end of the log. If that takes too long, the state
  * becomes FAILED and the caller should retry. Errors: MESH_STALE if this replica is not the leader; MESH_NOT_FOUND if
  * the member does not exist or is a voter; MESH_AGAIN if another catch-up is in progress. */
-MESH_MUST mesh_err store_consensus_catch_up(store_consensus *cons, uint64_t raft_id, mesh_time now);
+mesh_err store_consensus_catch_up(store_consensus *cons, uint64_t raft_id, mesh_time now);
 store_catch_up store_consensus_catch_up_state(const store_consensus *cons, uint64_t raft_id);
 /* Transfers leadership to another voter or, if raft_id is 0, to the voter with the longest log. Submissions are
  * rejected until the transfer completes or an election timeout passes. Errors: MESH_STALE if this replica is not the
  * leader or a transfer is in progress; MESH_NOT_FOUND if there is no such other voter. */
-MESH_MUST mesh_err store_consensus_transfer(store_consensus *cons, uint64_t raft_id, mesh_time now);
+mesh_err store_consensus_transfer(store_consensus *cons, uint64_t raft_id, mesh_time now);
 
 /* ---- installing a snapshot ---- */
 
@@ -310,8 +309,7 @@ typedef struct store_command {
  * `committed` callback. The payload may point into `row`, and is valid until the next call that takes a non-const
  * `cons`. Errors: MESH_AGAIN if there is no such entry yet; MESH_NOT_FOUND if the log does not reach back to `after`;
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_consensus_next_command(store_consensus *cons, uint64_t after, mesh_buf *row,
-                                                store_command *command);
+mesh_err store_consensus_next_command(store_consensus *cons, uint64_t after, mesh_buf *row, store_command *command);
 
 /* Returns the payload of a state machine entry, committed or not, or an empty slice. It may point into `row`, and is
  * valid until the log changes. */
@@ -345,11 +343,11 @@ typedef struct store_raft_summary {
 /* Reads the Raft state of a stopped replica. applied is the applied index of its rows. Errors: MESH_CORRUPT if the log
  * has a gap, the rows are inconsistent, or this is not a store database; MESH_UNSUPPORTED for another format;
  * MESH_IO. */
-MESH_MUST mesh_err store_consensus_inspect(store_kv *kv, uint64_t applied, store_raft_summary *summary, char *why,
-                                           size_t why_size);
+mesh_err store_consensus_inspect(store_kv *kv, uint64_t applied, store_raft_summary *summary, char *why,
+                                 size_t why_size);
 /* Makes a stopped replica the only voter of its group, so that it commits its whole log at the next start. Replicas
  * that join later need a snapshot. `summary` is from store_consensus_inspect. Errors: as that function; MESH_CONFLICT
  * if the replica was not a complete member. */
-MESH_MUST mesh_err store_consensus_detach(store_kv *kv, const store_raft_summary *summary, char *why, size_t why_size);
+mesh_err store_consensus_detach(store_kv *kv, const store_raft_summary *summary, char *why, size_t why_size);
 
 #endif

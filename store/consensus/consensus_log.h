@@ -71,14 +71,14 @@ void consensus_log_fini(consensus_log *log); /* leaves the log empty and reusabl
 
 /* Reads the hard state. The caller frees *cluster_p. Errors: MESH_NOT_FOUND if the row does not exist; MESH_CORRUPT;
  * MESH_UNSUPPORTED for another format. */
-MESH_MUST mesh_err consensus_hard_get(store_kv *kv, consensus_hard *hard, char **cluster_p, char *why, size_t why_size);
+mesh_err consensus_hard_get(store_kv *kv, consensus_hard *hard, char **cluster_p, char *why, size_t why_size);
 void consensus_hard_put(store_kv_batch *batch, const consensus_hard *hard, const char *cluster);
 void consensus_snapshot_put(store_kv_batch *batch, const consensus_snapshot *snapshot);
 
 /* Adds to batch a flag that says whether the applied index may exceed the last log index, as it can after a snapshot
  * install. */
 void consensus_ahead_put(store_kv_batch *batch, bool ahead);
-MESH_MUST mesh_err consensus_ahead_get(store_kv *kv, bool *ahead_p); /* Errors: as store_kv_get */
+mesh_err consensus_ahead_get(store_kv *kv, bool *ahead_p); /* Errors: as store_kv_get */
 
 bool consensus_log_is_empty(store_kv *kv);                     /* true if there are no entries and no snapshot */
 void consensus_log_clear(store_kv *kv, store_kv_batch *batch); /* deletes all entries */
@@ -86,14 +86,14 @@ void consensus_log_clear(store_kv *kv, store_kv_batch *batch); /* deletes all en
  * higher, may be missing from the start of the log. To start Raft, set `applied` to 0, because Raft needs every entry
  * after the snapshot. For a repair, set it to the applied index. Errors: MESH_CORRUPT if the log has a gap, a
  * decreasing term or an unreadable row; MESH_IO. */
-MESH_MUST mesh_err consensus_log_load(store_kv *kv, uint64_t applied, consensus_log *log, consensus_snapshot *snapshot,
-                                      char *why, size_t why_size);
+mesh_err consensus_log_load(store_kv *kv, uint64_t applied, consensus_log *log, consensus_snapshot *snapshot, char *why,
+                            size_t why_size);
 /* Reads one entry. entry points into row. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
-MESH_MUST mesh_err consensus_log_read(store_kv *kv, uint64_t index, mesh_buf *row, consensus_entry *entry);
+mesh_err consensus_log_read(store_kv *kv, uint64_t index, mesh_buf *row, consensus_entry *entry);
 
 void consensus_log_append(consensus_log *log, store_kv_batch *batch, uint64_t term, uint8_t type, mesh_slice payload);
 /* Adds the entries from index `from` on to batch, so that they are written again. Errors: as consensus_log_read. */
-MESH_MUST mesh_err consensus_log_repeat(store_kv *kv, const consensus_log *log, uint64_t from, store_kv_batch *batch);
+mesh_err consensus_log_repeat(store_kv *kv, const consensus_log *log, uint64_t from, store_kv_batch *batch);
 void consensus_log_cut_tail(consensus_log *log, uint64_t from, store_kv_batch *batch); /* deletes entries >= from */
 /* Returns the size in bytes of the entries after index. Sizes are recorded only at intervals, so the error is up to
  * log->trail / STORE_LOG_MARKS. */

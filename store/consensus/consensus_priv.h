@@ -109,7 +109,7 @@ static inline struct raft *consensus_core(const store_consensus *cons)
 
 /* Passes one event to libraft and executes the resulting update. Errors: MESH_STALE if libraft rejects the event
  * because this replica is not the leader; store_kv_error if the database has failed. */
-MESH_MUST mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_time now);
+mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_time now);
 /* Passes committed entries to the `committed` callback. Stops once `most` bytes have been passed since the last
  * store_consensus_step. */
 void consensus_deliver(store_consensus *cons, size_t most);
@@ -119,7 +119,7 @@ void consensus_own_drop_all(store_consensus *cons);
 uint64_t consensus_term_of(const store_consensus *cons, uint64_t index);
 /* Reads an entry from the cache or the log. entry points into the cache, or into row if it was read from the log.
  * Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
-MESH_MUST mesh_err consensus_entry_get(store_consensus *cons, uint64_t index, mesh_buf *row, consensus_entry *entry);
+mesh_err consensus_entry_get(store_consensus *cons, uint64_t index, mesh_buf *row, consensus_entry *entry);
 
 /* ---- consensus_send.c ---- */
 
@@ -128,8 +128,8 @@ void consensus_send_messages(store_consensus *cons); /* sends the messages in co
 /* ---- consensus_confirmed.c ---- */
 
 void consensus_confirmed_put(const store_consensus *cons, store_kv_batch *batch);
-MESH_MUST mesh_err consensus_confirmed_load(store_consensus *cons); /* Errors: MESH_CORRUPT, MESH_IO */
-mesh_ms consensus_confirmed_due(const store_consensus *cons);       /* when consensus_confirmed_save must be called */
+mesh_err consensus_confirmed_load(store_consensus *cons);     /* Errors: MESH_CORRUPT, MESH_IO */
+mesh_ms consensus_confirmed_due(const store_consensus *cons); /* when consensus_confirmed_save must be called */
 /* Saves the list of how far each replica has stored the committed log (`confirmed`), if a save is due. */
 void consensus_confirmed_save(store_consensus *cons, mesh_time now);
 

@@ -44,8 +44,8 @@ void store_allowance_charge_step(store_allowance *allowance, const char *user, u
 /* Call after adding a write to the batch. */
 void store_allowance_reserve(store_allowance *allowance, const Mesh__Msg *msg, mesh_ms now);
 /* Returns MESH_OK if the write may go into the batch now, and MESH_AGAIN if a copy of it is held. Errors: MESH_FULL. */
-MESH_MUST mesh_err store_allowance_admit(store_allowance *allowance, const Mesh__Msg *msg, mesh_slice packed,
-                                         store_waiter waiter, mesh_ms now);
+mesh_err store_allowance_admit(store_allowance *allowance, const Mesh__Msg *msg, mesh_slice packed, store_waiter waiter,
+                               mesh_ms now);
 /* Returns a held write whose turn has come, or NULL. With an empty batch, that is true of all. The caller frees it. */
 store_held_write *store_allowance_release(store_allowance *allowance);
 void store_allowance_cancel_peer(store_allowance *allowance, mesh_peer peer); /* cancels all responses to peer */

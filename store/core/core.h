@@ -82,8 +82,8 @@ typedef enum store_verdict {
  * state does not include yet. On error, `why` contains the reason. Errors: MESH_CORRUPT; MESH_MALFORMED if one of
  * the shard's own rows cannot be decoded; MESH_CONFLICT for another cluster's data; MESH_UNSUPPORTED for data written
  * by a later version; kv's own error if kv has failed. */
-MESH_MUST mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now, store_core **core_p,
-                                  char *why, size_t why_size);
+mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now, store_core **core_p, char *why,
+                        size_t why_size);
 void store_core_destroy(store_core **core_p);
 
 /* Handles one message from a router, an operator or another store of the shard. packed is the same message in its wire

@@ -222,7 +222,7 @@ mesh_ms store_purge_turn(store_core *core); /* requires core->cons != NULL; retu
 mesh_ms store_snapshot_turn(store_core *core);
 /* Handles a message from another store of the shard. The message is either part of a snapshot transfer or a request
  * that this store keep its log. Errors: MESH_MALFORMED if the message has another type or invalid fields. */
-MESH_MUST mesh_err store_snapshot_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
+mesh_err store_snapshot_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 /* Returns the index above which the log must be retained for lagging replicas, or STORE_LOG_RETENTION_NONE. core->cons
  * must not be NULL. */
 uint64_t store_snapshot_retain(store_core *core);
@@ -241,6 +241,6 @@ uint64_t store_snapshot_tail_position(const store_core *core);
 bool store_snapshot_tail_continues(const store_core *core);
 mesh_ms store_snapshot_tail_turn(store_core *core); /* returns the next deadline */
 /* Handles a TailAsk or TailEntries from another store of the shard. Errors: MESH_MALFORMED. */
-MESH_MUST mesh_err store_snapshot_tail_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
+mesh_err store_snapshot_tail_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 
 #endif

@@ -43,10 +43,10 @@ typedef struct store_generation_state {
 } store_generation_state;
 
 /* Errors: as store_generation_rows_get_known. */
-MESH_MUST mesh_err store_generation_open(store_core *core, const store_core_conf *conf);
+mesh_err store_generation_open(store_core *core, const store_core_conf *conf);
 void store_generation_up(store_core *core, mesh_peer peer);
 /* Errors: MESH_MALFORMED. */
-MESH_MUST mesh_err store_generation_receive(store_core *core, mesh_peer from, const Mesh__Generations *msg);
+mesh_err store_generation_receive(store_core *core, mesh_peer from, const Mesh__Generations *msg);
 /* Records, announces and enforces what has changed. Call it in each turn, also after Raft's step. */
 void store_generation_review(store_core *core);
 /* Call after applying an OwnerCheck that this leader submitted. */

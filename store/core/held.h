@@ -29,7 +29,7 @@ void store_held_destroy(store_held **held_p);
 
 /* Returns MESH_OK if the request may run now, and MESH_AGAIN if a copy of it is held. That copy is passed to `resume`
  * later, or is dropped when it expires. Errors: MESH_FULL. */
-MESH_MUST mesh_err store_held_admit(store_held *held, const store_request *request, store_held_resume *resume);
+mesh_err store_held_admit(store_held *held, const store_request *request, store_held_resume *resume);
 /* Continues requests for one phase of the turn. Call it again without delay while any are ready. */
 void store_held_turn(store_held *held);
 void store_held_refuse(store_held *held);                      /* rejects all requests with FAULT_NOT_LEADER */

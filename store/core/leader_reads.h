@@ -22,7 +22,7 @@ typedef struct store_leader_reads { /* initially zero */
 
 /* Serves a read, or queues it until this replica has confirmed that it is still the leader. Errors: MESH_FULL if the
  * queue would exceed STORE_READS_MAX bytes. */
-MESH_MUST mesh_err store_leader_reads_add(store_core *core, const store_request *request);
+mesh_err store_leader_reads_add(store_core *core, const store_request *request);
 /* Returns true if a queued read still needs a new Raft log entry, whose commit will prove that this replica is still
  * the leader. */
 bool store_leader_reads_unstamped(const store_leader_reads *reads);

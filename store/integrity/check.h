@@ -43,7 +43,7 @@ mesh_ms store_check_turn(store_check *check, const store_check_role *role, mesh_
 void store_check_applying(store_check *check, const Mesh__Check *message);
 void store_check_applied(store_check *check, uint64_t index);
 /* Errors: MESH_MALFORMED. */
-MESH_MUST mesh_err store_check_receive(store_check *check, mesh_peer from, const Mesh__CheckResult *result);
+mesh_err store_check_receive(store_check *check, mesh_peer from, const Mesh__CheckResult *result);
 void store_check_leadership_changed(store_check *check);
 void store_check_request(store_check *check); /* has a driver start a new pass now, without pauses */
 

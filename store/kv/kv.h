@@ -83,8 +83,7 @@ typedef struct store_kv_options {
 /* Opens or creates the database in directory path, whose parent must exist. An interrupted switch is completed first
  * (see store_kv_switch). If the data is corrupt, why contains the file and offset. Errors: MESH_CORRUPT, MESH_IO,
  * MESH_NO_SPACE. */
-MESH_MUST mesh_err store_kv_open(const char *path, const store_kv_options *options, store_kv **kv_p, char *why,
-                                 size_t why_size);
+mesh_err store_kv_open(const char *path, const store_kv_options *options, store_kv **kv_p, char *why, size_t why_size);
 /* Flushes all queued batches and closes the database. All iterators and views must have been destroyed (asserted). */
 void store_kv_close(store_kv **kv_p);
 
@@ -92,7 +91,7 @@ void store_kv_close(store_kv **kv_p);
 store_work *store_kv_work(store_kv *kv);
 
 /* Replaces the contents of out with the value of key. Errors: MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out);
+mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out);
 /* A hint that n rows will be read soon. It never reads the disk. n is at most MESH_TABLE_MANY. */
 void store_kv_prefetch(const store_kv *kv, const mesh_slice *keys, size_t n);
 
@@ -113,7 +112,7 @@ mesh_slice store_kv_iter_key(const store_kv_iter *it); /* borrowed until the ite
 mesh_slice store_kv_iter_value(const store_kv_iter *it);
 /* Returns the iterator's read error, if any. Call it after every scan, because an error looks like the end of the rows.
  * Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_kv_iter_status(const store_kv_iter *it);
+mesh_err store_kv_iter_status(const store_kv_iter *it);
 
 store_kv_batch *store_kv_batch_new(void);
 void store_kv_batch_destroy(store_kv_batch **batch_p);
@@ -148,7 +147,7 @@ uint64_t store_kv_logged(store_kv *kv);
  * become the first entries of the log. `batch` may contain only puts; it is written atomically with the initialization
  * and is empty on return. Errors: as store_kv_error. */
 bool store_kv_log_begun(const store_kv *kv);
-MESH_MUST mesh_err store_kv_log_begin(store_kv *kv, store_kv_batch *batch);
+mesh_err store_kv_log_begin(store_kv *kv, store_kv_batch *batch);
 /* Makes the next log entry start a new file. Compacting the log up to that entry then deletes all earlier files. */
 void store_kv_log_next_file(store_kv *kv);
 
@@ -216,22 +215,21 @@ void store_kv_view_run(store_kv_view *view, store_kv_view_task *task, void *arg)
  * Errors: MESH_CORRUPT for such a file (see store_kv_take_damage); MESH_IO. */
 
 /* Like store_kv_get. Errors: also MESH_NOT_FOUND. */
-MESH_MUST mesh_err store_kv_view_get(store_kv_view *view, mesh_slice key, mesh_buf *out);
+mesh_err store_kv_view_get(store_kv_view *view, mesh_slice key, mesh_buf *out);
 /* Visits the rows with keys greater than `after` in ascending order, until `visit` returns false. An empty `after`
  * starts at the first key. The scan continues past damaged blocks, so after an error it may have visited old rows. */
 typedef bool store_kv_view_visit(void *arg, mesh_slice key, mesh_slice value);
-MESH_MUST mesh_err store_kv_view_scan(store_kv_view *view, mesh_slice after, store_kv_view_visit *visit, void *arg);
+mesh_err store_kv_view_scan(store_kv_view *view, mesh_slice after, store_kv_view_visit *visit, void *arg);
 /* Appends the rows with keys greater than `after` to rows, in the format of store/kv/kv_rows.h. Stops before exceeding
  * max_bytes, but appends at least one row if any remain. Sets *end_p if the last row was reached. On error, rows is
  * unchanged. */
-MESH_MUST mesh_err store_kv_view_read(store_kv_view *view, mesh_slice after, size_t max_bytes, mesh_buf *rows,
-                                      bool *end_p);
+mesh_err store_kv_view_read(store_kv_view *view, mesh_slice after, size_t max_bytes, mesh_buf *rows, bool *end_p);
 
 /* Verifies the checksums of the files that hold the keys greater than `after`, up to `last`. It reads the disk, and no
  * cache. An empty key is no limit. Consecutive ranges cover the manifest, and every byte of each table file that exists
  * throughout. Only one view of a database may call this at a time. Adds the bytes that it has read to *bytes_p. Errors:
  * MESH_CORRUPT for a damaged or missing file (see store_kv_take_damage); MESH_IO. */
-MESH_MUST mesh_err store_kv_view_verify(store_kv_view *view, mesh_slice after, mesh_slice last, uint64_t *bytes_p);
+mesh_err store_kv_view_verify(store_kv_view *view, mesh_slice after, mesh_slice last, uint64_t *bytes_p);
 
 #define STORE_KV_DAMAGE_SIZE 512
 /* Returns true if a view has met a damaged file since the last call, and describes that file in `what`. */
@@ -247,26 +245,26 @@ typedef struct store_kv_incoming store_kv_incoming;
 /* Opens or creates the database that receives a snapshot. Rows written by an earlier process are kept. path is the
  * directory of the live database. Errors: MESH_CONFLICT if store_kv_incoming_finish has already completed this
  * database; MESH_CORRUPT, MESH_IO, MESH_NO_SPACE. */
-MESH_MUST mesh_err store_kv_incoming_open(const char *path, const store_kv_options *options, store_kv_incoming **in_p,
-                                          char *why, size_t why_size);
+mesh_err store_kv_incoming_open(const char *path, const store_kv_options *options, store_kv_incoming **in_p, char *why,
+                                size_t why_size);
 void store_kv_incoming_close(store_kv_incoming **in_p); /* keeps the rows on disk */
 /* Adds rows in the format of store/kv/kv_rows.h. The keys must be ascending and greater than all existing keys. note is
  * the caller's progress record; it replaces the previous note and is written atomically with the rows. Errors:
  * MESH_MALFORMED if the rows are invalid (nothing is written); MESH_IO, MESH_NO_SPACE or MESH_CORRUPT, after which the
  * caller must close and discard the database. */
-MESH_MUST mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slice note);
+mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slice note);
 /* Writes and syncs one row that is local to the replica, which means that its key starts with 0x00. Such a row is
  * exempt from the ascending key order that store_kv_incoming_put requires. Errors: MESH_IO, MESH_NO_SPACE,
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_kv_incoming_put_local(store_kv_incoming *in, mesh_slice key, mesh_slice value);
+mesh_err store_kv_incoming_put_local(store_kv_incoming *in, mesh_slice key, mesh_slice value);
 mesh_slice store_kv_incoming_note(const store_kv_incoming *in);     /* empty if none; valid until the next put */
 mesh_slice store_kv_incoming_last_key(const store_kv_incoming *in); /* empty if none; valid until the next put */
 /* Completes the database that has received a snapshot. Deletes the progress note saved by store_kv_incoming_put, adds
  * the rows of `extra`, syncs, and marks the database as finished. `extra` may contain any keys and is empty on return.
  * The handle is closed even on error. Errors: MESH_IO, MESH_NO_SPACE, MESH_CORRUPT. */
-MESH_MUST mesh_err store_kv_incoming_finish(store_kv_incoming **in_p, store_kv_batch *extra);
+mesh_err store_kv_incoming_finish(store_kv_incoming **in_p, store_kv_batch *extra);
 /* Deletes the incoming database, finished or not. It must not be open. Errors: MESH_IO. */
-MESH_MUST mesh_err store_kv_incoming_discard(const char *path);
+mesh_err store_kv_incoming_discard(const char *path);
 
 /* Returns true if path has an unfinished incoming database and no live database, which is what an interrupted
  * restore leaves. (A replica that is fetching a snapshot has both.) */
@@ -290,7 +288,7 @@ bool store_kv_is_half_restored(const char *path);
  *
  * Errors: MESH_NOT_FOUND if there is no finished <path>/incoming; MESH_CORRUPT; MESH_IO, after which the next open may
  * have to complete the switch. */
-MESH_MUST mesh_err store_kv_switch(const char *path, char *why, size_t why_size);
+mesh_err store_kv_switch(const char *path, char *why, size_t why_size);
 
 /* ---- quarantine of corrupt or stale databases ---- */
 
@@ -310,11 +308,10 @@ size_t store_kv_quarantines(const char *path); /* counts them */
  *
  * Errors: MESH_FULL if STORE_QUARANTINES_MAX quarantines already exist (nothing is changed); MESH_IO or MESH_NO_SPACE
  * (the next open restores path). */
-MESH_MUST mesh_err store_kv_quarantine(const char *path, const char *stamp, char *kept, size_t kept_size);
+mesh_err store_kv_quarantine(const char *path, const char *stamp, char *kept, size_t kept_size);
 /* Returns true if the database in path was quarantined and its data has not been recovered yet. This is recorded by the
  * marker file <path>/LOST or <path>.lost. */
 bool store_kv_is_lost(const char *path);
-MESH_MUST mesh_err
-store_kv_clear_lost(const char *path); /* deletes the markers once the data is back. Errors: MESH_IO */
+mesh_err store_kv_clear_lost(const char *path); /* deletes the markers once the data is back. Errors: MESH_IO */
 
 #endif

@@ -10,12 +10,12 @@
  * has no limit on elements, so use mesh_wire_unpack for the parts of a request. */
 void *store_row_unpack(mesh_slice value, const ProtobufCMessageDescriptor *desc, mesh_arena *arena);
 /* Like store_kv_get, but counts the work (store/kv/work.h). */
-MESH_MUST mesh_err store_row_get_bytes(store_kv *kv, const store_key *key, mesh_buf *buffer);
+mesh_err store_row_get_bytes(store_kv *kv, const store_key *key, mesh_buf *buffer);
 /* Reads a row from the database into `buffer` and decodes it. It does not see the writes of the current log entry.
  * row_p is the address of a pointer to a message of type desc, which is set to NULL on error. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_row_get(store_kv *kv, const store_key *key, const ProtobufCMessageDescriptor *desc,
-                                 mesh_arena *arena, mesh_buf *buffer, void *row_p);
+mesh_err store_row_get(store_kv *kv, const store_key *key, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
+                       mesh_buf *buffer, void *row_p);
 /* Queues a row that is local to the replica, without waiting for the disk. Returns the ticket of the write. */
 uint64_t store_row_put_local(store_kv *kv, const store_key *key, const void *message);
 

@@ -36,8 +36,8 @@ store_scan store_scan_numbered(store_kv *kv, const store_key *first);
 store_scan store_scan_resume(store_kv *kv, char table, store_key *cursor, size_t max_rows);
 /* Returns err, or the scan's own error if err is MESH_OK. A read error looks like the end of the rows until this call.
  * Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_scan_close(store_scan *scan, mesh_err err);
-MESH_MUST mesh_err store_scan_status(const store_scan *scan); /* the error so far */
+mesh_err store_scan_close(store_scan *scan, mesh_err err);
+mesh_err store_scan_status(const store_scan *scan); /* the error so far */
 
 /* These two functions choose the row at which store_scan_next continues. An empty key selects the first row. */
 void store_scan_from(store_scan *scan, mesh_slice key);  /* the first row whose key is >= key */
@@ -56,8 +56,8 @@ void *store_scan_unpack(store_scan *scan, const ProtobufCMessageDescriptor *desc
 void *store_scan_try_unpack(store_scan *scan, const ProtobufCMessageDescriptor *desc, mesh_arena *arena);
 
 /* Checks whether any key has this prefix. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_scan_any(store_kv *kv, const store_key *prefix, bool *found_p);
+mesh_err store_scan_any(store_kv *kv, const store_key *prefix, bool *found_p);
 /* Finds the number that ends the last key with this prefix, or 0 if there is no key. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_scan_last_number(store_kv *kv, const store_key *prefix, uint64_t *number_p);
+mesh_err store_scan_last_number(store_kv *kv, const store_key *prefix, uint64_t *number_p);
 
 #endif

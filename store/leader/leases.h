@@ -39,7 +39,7 @@ void store_leases_start(store_leases *leases, mesh_time now);
  * store stalled and could not receive renewals, so every lease is extended by the gap. */
 void store_leases_tick(store_leases *leases, mesh_time now);
 /* Renews a router's lease. Errors: MESH_MALFORMED if from is not a router or the lease names another node. */
-MESH_MUST mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Lease *lease, mesh_time now);
+mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Lease *lease, mesh_time now);
 /* Call when a router has closed its connection. It has probably crashed, so if another router can take its slots
  * (`has_successor`), it keeps only 1/STORE_LEASES_CLOSED_SHARE of a lease. */
 void store_leases_closed(store_leases *leases, mesh_peer router, bool has_successor, mesh_time now);
@@ -54,7 +54,7 @@ bool store_leases_differ(store_leases *leases, uint32_t min_level, mesh_time now
 /* Has the next ring raise the cluster level to STORE_GROUP_LEVEL. The request is lost if leadership ends first.
  * Errors: MESH_UNSUPPORTED if a node ran an older release when it was last connected; MESH_AGAIN if a node has not
  * reported its level. */
-MESH_MUST mesh_err store_leases_finalize(store_leases *leases, mesh_time now);
+mesh_err store_leases_finalize(store_leases *leases, mesh_time now);
 bool store_leases_is_standby(const store_leases *leases, mesh_peer router); /* see store_reach_is_standby */
 mesh_ms store_leases_deadline(const store_leases *leases);                  /* when to call store_leases_differ again */
 

@@ -59,7 +59,7 @@ store_outbox *store_outbox_new(store_fsm *fsm); /* fsm is borrowed; sends nothin
 void store_outbox_destroy(store_outbox **ob_p);
 
 /* Counts the pending items in the stored rows and starts delivering. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_outbox_start(store_outbox *ob);
+mesh_err store_outbox_start(store_outbox *ob);
 /* Queues the items in fsm->pending, which the log entry at `index` has just produced. Does nothing before
  * store_outbox_start. */
 void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_out *out);

@@ -126,14 +126,13 @@ void store_outbox_release(store_outbox *ob, store_outbox_row *row, uint64_t id);
 void store_outbox_keep_if_bad(store_outbox *ob, store_outbox_row *row, uint64_t id);
 
 /* Decodes a stored outbox row into row_arena. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_slice value,
-                                       const Store__OutboxRow **row_p);
+mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_slice value, const Store__OutboxRow **row_p);
 /* Returns the item with this ID, valid until another row is read. On corruption, returns NULL and sets fsm->error. */
 const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id);
 /* Omits the text from *entry if it was edited after a recipient left the chat, because a former member must not see
  * later edits. The stored entry does not change. *entry may point into `arena` afterward. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_outbox_withhold(store_outbox *ob, mesh_arena *arena, Mesh__Entry *entry);
+mesh_err store_outbox_withhold(store_outbox *ob, mesh_arena *arena, Mesh__Entry *entry);
 /* Reads a chat entry into ob->arena. Returns NULL if the entry does not exist. On corruption, returns NULL and sets
  * fsm->error. */
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq);

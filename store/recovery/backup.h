@@ -59,20 +59,19 @@ void store_backup_destroy(store_backup **backup_p);
 char *store_backup_path(char out[STORE_BACKUP_PATH], const char *dir, size_t shard);
 /* Opens a shard's database. Errors: MESH_NOT_FOUND if it does not exist; others as store_kv_open. why contains the
  * reason. */
-MESH_MUST mesh_err store_backup_open(const char *dir, size_t shard, store_kv **kv_p, char *why, size_t why_size);
+mesh_err store_backup_open(const char *dir, size_t shard, store_kv **kv_p, char *why, size_t why_size);
 /* Reads a shard's whole database and stores its summary in found. Errors: as store_backup_open; MESH_CORRUPT if the
  * rows are damaged or are not a store's. */
-MESH_MUST mesh_err store_backup_read(const char *dir, size_t shard, store_backup_shard *found, char *why,
-                                     size_t why_size);
+mesh_err store_backup_read(const char *dir, size_t shard, store_backup_shard *found, char *why, size_t why_size);
 /* Adds the rows, bytes and digest of an open database to `found`. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_backup_digest(store_kv *kv, store_backup_shard *found);
+mesh_err store_backup_digest(store_kv *kv, store_backup_shard *found);
 /* Verifies all databases against the manifest. Errors: as store_backup_read; MESH_CORRUPT on a mismatch. */
-MESH_MUST mesh_err store_backup_check(const store_backup *backup, const char *dir, char *why, size_t why_size);
+mesh_err store_backup_check(const store_backup *backup, const char *dir, char *why, size_t why_size);
 /* Calls `visit` for each block that a shard has in cold storage. `arena` is reset after each call.
  * Errors: as store_backup_read. */
 typedef void store_backup_block_visit(void *arg, const Store__ColdBlockRow *row, mesh_arena *arena);
-MESH_MUST mesh_err store_backup_cold_blocks(const char *dir, size_t shard, store_backup_block_visit *visit, void *arg,
-                                            char *why, size_t why_size);
+mesh_err store_backup_cold_blocks(const char *dir, size_t shard, store_backup_block_visit *visit, void *arg, char *why,
+                                  size_t why_size);
 /* Returns true if the block can be read from the segment file at `path`, and decrypted. */
 bool store_backup_has_block(const char *path, const Store__ColdBlockRow *row, mesh_arena *arena);
 
@@ -82,9 +81,9 @@ MESH_MUST mesh_err store_backup_save(const store_backup *backup, const char *dir
 bool store_backup_is_saved(const char *dir);
 /* Reads the manifest. Errors: MESH_NOT_FOUND if there is none, so dir is not a backup; MESH_MALFORMED if it was
  * truncated or modified; MESH_UNSUPPORTED if it has another format; MESH_IO. */
-MESH_MUST mesh_err store_backup_load(const char *dir, store_backup **backup_p, char *why, size_t why_size);
+mesh_err store_backup_load(const char *dir, store_backup **backup_p, char *why, size_t why_size);
 /* Adds the shards of the partial backup *part_p to *all_p, which may be NULL at first. Takes ownership of *part_p, even
  * on error. Errors: MESH_CONFLICT if the parts are from different clusters or have a shard in common. */
-MESH_MUST mesh_err store_backup_combine(store_backup **all_p, store_backup **part_p, char *why, size_t why_size);
+mesh_err store_backup_combine(store_backup **all_p, store_backup **part_p, char *why, size_t why_size);
 
 #endif

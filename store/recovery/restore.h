@@ -48,7 +48,7 @@ typedef struct store_restore_suspension { /* the tenants that are suspended in t
 /* Checks that the shards in dir can be restored together. dir does not need a manifest yet. Errors: MESH_CONFLICT if
  * slots were moving between shards (store/apply/model/slot_move_state.h) during the backup; MESH_CORRUPT,
  * MESH_NOT_FOUND; others as store_kv_open. */
-MESH_MUST mesh_err store_restore_fits(const mesh_conf *conf, const char *dir, char *why, size_t why_size);
+mesh_err store_restore_fits(const mesh_conf *conf, const char *dir, char *why, size_t why_size);
 
 /* Creates the databases of conf's stores in store.path from the backup in dir. The whole backup is verified first. On
  * error, why contains the reason. Errors:
@@ -57,10 +57,10 @@ MESH_MUST mesh_err store_restore_fits(const mesh_conf *conf, const char *dir, ch
  *     were moving, or a store already has data; nothing was changed
  *   - MESH_UNSUPPORTED if the data has another format
  *   - MESH_IO, MESH_NO_SPACE; the next attempt deletes the partial result */
-MESH_MUST mesh_err store_restore_run(const mesh_conf *conf, const char *dir, store_restore_counts *counts, char *why,
-                                     size_t why_size);
+mesh_err store_restore_run(const mesh_conf *conf, const char *dir, store_restore_counts *counts, char *why,
+                           size_t why_size);
 /* Checks only that conf's stores are empty. Errors: MESH_CONFLICT, MESH_IO. */
-MESH_MUST mesh_err store_restore_check_empty(const mesh_conf *conf, char *why, size_t why_size);
+mesh_err store_restore_check_empty(const mesh_conf *conf, char *why, size_t why_size);
 /* The three steps of store_restore_run, for a caller that has work to do in between. store_restore_verify writes
  * nothing, and store_restore_write leaves the stores empty. backup is from store_backup_load or store_backup_combine.
  * `suspension` may be NULL. */
@@ -69,7 +69,7 @@ MESH_MUST mesh_err store_restore_write(const mesh_conf *conf, const store_backup
                                        store_restore_suspension *suspension, store_restore_counts *counts, char *why,
                                        size_t why_size);
 /* With was_interrupted, continues an earlier call. */
-MESH_MUST mesh_err store_restore_place(const mesh_conf *conf, bool was_interrupted, char *why, size_t why_size);
+mesh_err store_restore_place(const mesh_conf *conf, bool was_interrupted, char *why, size_t why_size);
 /* Returns false if a database that store_restore_write has created is gone, so that store_restore_place cannot work. */
 bool store_restore_is_written(const mesh_conf *conf);
 

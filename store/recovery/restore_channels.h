@@ -17,13 +17,13 @@ typedef struct restore_subscription {
 
 /* Looks up whether the user subscribes to the channel, and the version of the channel's subscriber list. `kv` is the
  * backup of the channel's shard. */
-MESH_MUST mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat,
-                                           const char *user, restore_subscription *result);
+mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, const char *user,
+                                 restore_subscription *result);
 
 /* Schedules a scan of the subscribers of each channel on the shard, to run when the restored cluster starts. The scan
  * resends each subscription's state to the subscriber's inbox, because a restored inbox may lack updates that the
  * channel had already sent. Depending on their notification settings, it also notifies subscribers of the last post or
  * queues them for the next one. Adds the changed rows to `extra`. */
-MESH_MUST mesh_err restore_channels_rescan(store_kv *kv, store_kv_batch *extra);
+mesh_err restore_channels_rescan(store_kv *kv, store_kv_batch *extra);
 
 #endif

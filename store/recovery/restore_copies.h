@@ -12,6 +12,6 @@
 /* Checks each copy of a chat entry on shard `at` against its original on the chat's shard, and adds corrections to
  * shards[at].extra. A copy that differs is replaced, and a copy without an original is emptied. Reference counts are
  * unchanged. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err restore_copies_repair(const mesh_ring *ring, restore_shard *shards, size_t at);
+mesh_err restore_copies_repair(const mesh_ring *ring, restore_shard *shards, size_t at);
 
 #endif

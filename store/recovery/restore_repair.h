@@ -23,10 +23,9 @@ typedef struct restore_shard {
 void restore_put_row(restore_shard *shard, const store_key *key, const void *row);
 /* Call with the result of one row's repair. Counts MESH_CORRUPT and returns MESH_OK for it, because one bad row must
  * not make the whole backup useless. A damaged file still fails the copy that follows. */
-MESH_MUST mesh_err restore_pass_bad_row(restore_shard *shard, mesh_err err);
+mesh_err restore_pass_bad_row(restore_shard *shard, mesh_err err);
 /* Makes the n shards consistent with each other. Each shard's corrections go into its `extra` batch. `ring` maps slots
  * to shards. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err restore_repair_shards(const mesh_ring *ring, restore_shard *shards, size_t n,
-                                         store_restore_counts *counts);
+mesh_err restore_repair_shards(const mesh_ring *ring, restore_shard *shards, size_t n, store_restore_counts *counts);
 
 #endif

@@ -33,9 +33,9 @@ mesh_err restore_refuse(restore *r, mesh_err err, const char *what, const char *
 
 /* Checks that the shards can be restored together, and creates an empty batch of changes (`extra`) for each shard. Sets
  * *epoch to the highest ring version that any shard has recorded. Errors: as store_restore_fits. */
-MESH_MUST mesh_err restore_rows_check(restore *r, uint64_t *epoch);
+mesh_err restore_rows_check(restore *r, uint64_t *epoch);
 /* Call after restore_rows_check. Fills shards[i].extra with the rows in which each restored shard differs from the
  * backup. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err restore_rows_make(restore *r, uint64_t epoch);
+mesh_err restore_rows_make(restore *r, uint64_t epoch);
 
 #endif

@@ -8,6 +8,6 @@
 #include "store/recovery/restore_rows.h"
 
 /* Call after restore_rows_check. Adds the rows to each shard's `extra`. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err restore_tenants_suspend(restore *r, store_restore_suspension *suspension);
+mesh_err restore_tenants_suspend(restore *r, store_restore_suspension *suspension);
 
 #endif

@@ -8,8 +8,8 @@
 #include "store/recovery/restore_repair.h"
 
 /* Adds corrections and requests to shards[at].extra. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err restore_threads_repair(const mesh_ring *ring, restore_shard *shards, size_t at);
+mesh_err restore_threads_repair(const mesh_ring *ring, restore_shard *shards, size_t at);
 /* Adds only requests to shard->extra, for a shard that rejoins a running cluster. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err restore_threads_rejoin(restore_shard *shard);
+mesh_err restore_threads_rejoin(restore_shard *shard);
 
 #endif

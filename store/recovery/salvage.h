@@ -40,9 +40,9 @@ typedef struct store_salvage_replica {
  * node belongs to a different shard than the copy; MESH_CORRUPT if the log has a gap, an entry cannot be applied or the
  * copy has no rows; MESH_IO if the log could not be applied; MESH_MALFORMED if `before` is no unapplied entry of the
  * log, or `drop` has a row that must not be dropped; MESH_NOT_FOUND if a row of `drop` does not exist. */
-MESH_MUST mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, size_t why_size);
+mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, size_t why_size);
 /* Like store_salvage_replay_replica, but arg is only a const mesh_conf. For tests. */
-MESH_MUST mesh_err store_salvage_replay_core(void *arg, const char *path, char *why, size_t why_size);
+mesh_err store_salvage_replay_core(void *arg, const char *path, char *why, size_t why_size);
 
 /* Creates a usable copy of a database:
  *   1. Copies the files from `from`, which is only read and must not be open, to `to`, which must not exist.
@@ -64,8 +64,8 @@ MESH_MUST mesh_err store_salvage_replay_core(void *arg, const char *path, char *
  * applied. Errors: MESH_CORRUPT for any other damage (`report` names the file and offset, and the copy is left as it
  * is); MESH_CONFLICT if `to` exists or `from` is open; MESH_MALFORMED for an invalid line in `acks`; MESH_IO;
  * MESH_NO_SPACE. */
-MESH_MUST mesh_err store_salvage_run(const char *from, const char *to, store_salvage_replay *replay, void *arg,
-                                     FILE *acks, FILE *report);
+mesh_err store_salvage_run(const char *from, const char *to, store_salvage_replay *replay, void *arg, FILE *acks,
+                           FILE *report);
 
 /* The amount by which salvage raises the ring's version (epoch). The salvaged database may be out of date, so this must
  * exceed the number of ring changes that it can have missed. Each router change and each slot move is one ring
@@ -81,22 +81,22 @@ MESH_MUST mesh_err store_salvage_run(const char *from, const char *to, store_sal
  *   - Every shard: each slot's fence (its lowest accepted epoch) is raised to the highest epoch in the database.
  * Sets *epoch_p to that highest epoch, or to 0 if the shard never had a ring. Errors: MESH_CORRUPT; kv's own error
  * if kv has failed. */
-MESH_MUST mesh_err store_salvage_raise_epoch(store_kv *kv, uint32_t shard, bool whole, uint64_t *epoch_p);
+mesh_err store_salvage_raise_epoch(store_kv *kv, uint32_t shard, bool whole, uint64_t *epoch_p);
 
 /* Gives the database in path a new history ID (era), which invalidates all client cursors. It also raises the
  * generation, and makes the replica the only voter of its group. The database must not be open.
  * Use it on any copy that replaces a store's data: clients may have cursors beyond the end of the copy, and
  * must resync. A salvaged copy already has a new era. Errors: MESH_NOT_FOUND if path has no store database; others
  * as store_kv_open. why contains the reason. */
-MESH_MUST mesh_err store_salvage_new_era(const char *path, uint64_t *era_p, char *why, size_t why_size);
+mesh_err store_salvage_new_era(const char *path, uint64_t *era_p, char *why, size_t why_size);
 /* Sets the history ID (era) of an open database, and raises its generation, also above the one that is recorded next to
  * store_path. Errors: MESH_NOT_FOUND, MESH_CORRUPT, or store_kv_error if the database has failed. */
-MESH_MUST mesh_err store_salvage_put_era(store_kv *kv, uint64_t era, const char *store_path);
+mesh_err store_salvage_put_era(store_kv *kv, uint64_t era, const char *store_path);
 /* Calls store_consensus_detach, unless the database is empty. Errors: as that function. */
-MESH_MUST mesh_err store_salvage_detach(store_kv *kv, char *why, size_t why_size);
+mesh_err store_salvage_detach(store_kv *kv, char *why, size_t why_size);
 /* Adds to batch the rows that set a new history ID (era), and deletes the stored unread totals. The batch must be
  * written to a database that has the same rows as kv. cluster is the new cluster name, or NULL to keep it. Errors:
  * MESH_NOT_FOUND if kv is not a store database; MESH_CORRUPT. */
-MESH_MUST mesh_err store_salvage_era_row(store_kv *kv, uint64_t era, const char *cluster, store_kv_batch *batch);
+mesh_err store_salvage_era_row(store_kv *kv, uint64_t era, const char *cluster, store_kv_batch *batch);
 
 #endif

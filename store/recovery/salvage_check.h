@@ -14,7 +14,7 @@ typedef struct salvage_totals {
 /* Reports and counts the entries that should be in the database but are missing. See store_salvage_run for `acks` and
  * `report`. Errors: MESH_CORRUPT if the Raft log or a table cannot be read; MESH_MALFORMED for an invalid line in
  * `acks`. The error's details are written to `why`. */
-MESH_MUST mesh_err store_salvage_check(store_kv *kv, FILE *acks, FILE *report, salvage_totals *totals, char *why,
-                                       size_t why_size);
+mesh_err store_salvage_check(store_kv *kv, FILE *acks, FILE *report, salvage_totals *totals, char *why,
+                             size_t why_size);
 
 #endif

@@ -15,10 +15,10 @@ void store_salvage_rows_explain(store_kv *kv, char *why, size_t why_size);
 bool store_salvage_rows_may_drop(const store_key *key, char *why, size_t why_size);
 /* Deletes n rows, or none of them on error. `report` may be NULL. Errors: MESH_MALFORMED if a row may not be deleted;
  * MESH_NOT_FOUND if it does not exist; as store_kv_error. */
-MESH_MUST mesh_err store_salvage_rows_drop(store_kv *kv, const store_key *keys, size_t n, FILE *report, char *why,
-                                           size_t why_size);
+mesh_err store_salvage_rows_drop(store_kv *kv, const store_key *keys, size_t n, FILE *report, char *why,
+                                 size_t why_size);
 /* Has the background work of store/apply/user/inbox_sweep.h pass over bad rows. Errors: MESH_CORRUPT; as
  * store_kv_error. */
-MESH_MUST mesh_err store_salvage_rows_skip_in_sweep(store_kv *kv);
+mesh_err store_salvage_rows_skip_in_sweep(store_kv *kv);
 
 #endif

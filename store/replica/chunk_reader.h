@@ -17,7 +17,7 @@ bool store_chunk_reader_is_busy(store_chunk_reader *reader);
 /* Drops the chunks before `first`, and continues to read. Call it again whenever store_kv_fd has become readable.
  * Errors, all final: MESH_NOT_FOUND if the rows are older than wanted; MESH_CORRUPT if a table file is damaged;
  * MESH_MALFORMED if the applied index cannot be decoded; MESH_TOO_BIG for a row that fits no chunk; MESH_IO. */
-MESH_MUST mesh_err store_chunk_reader_turn(store_chunk_reader *reader, uint64_t first);
+mesh_err store_chunk_reader_turn(store_chunk_reader *reader, uint64_t first);
 /* Returns a chunk that has not been dropped, or NULL if it has not been read. It is borrowed until it is dropped. */
 const Mesh__StateChunk *store_chunk_reader_get(const store_chunk_reader *reader, uint64_t number);
 

@@ -86,7 +86,7 @@ void store_fetch_tail_put(store_fetch *fetch, mesh_slice key, mesh_slice value, 
  * cleared for reuse. Call this once, after store_fetch_state has returned MESH_OK; only store_fetch_destroy may follow.
  * The caller then closes the live database, calls store_kv_switch and reopens the database. Any write to the live
  * database after this call is lost in the switch. Errors: as store_kv_incoming_finish. */
-MESH_MUST mesh_err store_fetch_finish(store_fetch *fetch, store_kv_batch *extra);
+mesh_err store_fetch_finish(store_fetch *fetch, store_kv_batch *extra);
 /* Returns true if peer has refused because one of its table files is damaged. */
 bool store_fetch_is_damaged(const store_fetch *fetch, mesh_peer peer);
 store_fetch_counts store_fetch_counted(const store_fetch *fetch);

@@ -35,7 +35,6 @@ uint64_t store_fitness_successor(const store_group *group, const store_consensus
 size_t store_fitness_count(const store_group *group, const store_consensus *cons, store_fitness worst);
 /* Transfers leadership to `node` or, if `node` is "", to the fittest successor, or else to any voter. Errors:
  * MESH_NOT_FOUND if `node` is not a voter; others as store_consensus_transfer. */
-MESH_MUST mesh_err store_fitness_transfer(const store_group *group, store_consensus *cons, const char *node,
-                                          mesh_time now);
+mesh_err store_fitness_transfer(const store_group *group, store_consensus *cons, const char *node, mesh_time now);
 
 #endif

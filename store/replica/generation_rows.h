@@ -13,13 +13,13 @@
 #include "mesh/msg/generation.h"
 #include "store/kv/kv.h"
 
-MESH_MUST mesh_err store_generation_rows_get_own(store_kv *kv, mesh_generation *own); /* all zeros if missing */
+mesh_err store_generation_rows_get_own(store_kv *kv, mesh_generation *own); /* all zeros if missing */
 /* `recovery` is RECOVERY_PAUSED if the other shards keep their data (store/apply/reconcile/reconciliation.h). */
 void store_generation_rows_put_own(store_kv_batch *batch, mesh_generation own, Mesh__RecoveryState recovery);
-MESH_MUST mesh_err store_generation_rows_get_known(store_kv *kv, mesh_generations *known); /* merges into `known` */
+mesh_err store_generation_rows_get_known(store_kv *kv, mesh_generations *known); /* merges into `known` */
 void store_generation_rows_put_known(store_kv_batch *batch, const mesh_generations *known);
 /* Adds the row that puts a copy of kv's rows into a new generation. That is above `above` and both of kv's rows. */
-MESH_MUST mesh_err store_generation_rows_raise(store_kv *kv, uint64_t above, mesh_ms wall, uint64_t random,
-                                               Mesh__RecoveryState recovery, store_kv_batch *batch);
+mesh_err store_generation_rows_raise(store_kv *kv, uint64_t above, mesh_ms wall, uint64_t random,
+                                     Mesh__RecoveryState recovery, store_kv_batch *batch);
 
 #endif

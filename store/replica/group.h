@@ -129,7 +129,7 @@ void store_group_up(store_group *group, mesh_peer peer, uint64_t boot);
 void store_group_down(store_group *group, mesh_peer peer);
 /* Records the status of another store. Errors: MESH_MALFORMED if the state is invalid, the message is for another
  * shard, or peer is not another store of this shard. */
-MESH_MUST mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Replica *msg);
+mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Replica *msg);
 
 /* Makes this store the founder in place of the first one, because an operator allows it to found the shard again. */
 void store_group_set_bootstrap(store_group *group, bool allowed);
@@ -188,10 +188,10 @@ bool store_group_removed(const store_consensus *cons, const char *node);
 /* Demotes the node's replica to a spare, which neither votes nor receives the log. Returns MESH_OK if the change was
  * submitted or is not needed. Errors: MESH_NOT_FOUND if the node is not in the Raft group; MESH_DENIED if it is the
  * leader (transfer leadership first) or the last voter; MESH_AGAIN and MESH_STALE as store_consensus_change. */
-MESH_MUST mesh_err store_group_remove(store_consensus *cons, const char *node, mesh_time now);
+mesh_err store_group_remove(store_consensus *cons, const char *node, mesh_time now);
 /* Allows a node that an operator has removed to rejoin. Does nothing for any other node. Returns MESH_OK if the change
  * was submitted or is not needed. Errors: as store_consensus_change. */
-MESH_MUST mesh_err store_group_add(store_consensus *cons, const char *node, mesh_time now);
+mesh_err store_group_add(store_consensus *cons, const char *node, mesh_time now);
 uint64_t store_group_voter_on(const store_consensus *cons, const char *node); /* its Raft ID, or 0 */
 
 /* ---- status ---- */

@@ -50,8 +50,8 @@ mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, ui
 /* Records a peer's request to keep the log entries after some index. `first` is the lowest index from which a
  * replica can still catch up using this store's log. Errors: MESH_MALFORMED if peer is not another store of this
  * shard or the message is for another shard. */
-MESH_MUST mesh_err store_log_retention_receive(store_log_retention *retain, mesh_peer peer, const Mesh__StateHold *msg,
-                                               uint64_t first, mesh_time now);
+mesh_err store_log_retention_receive(store_log_retention *retain, mesh_peer peer, const Mesh__StateHold *msg,
+                                     uint64_t first, mesh_time now);
 /* Returns true if a log of this size may be retained for lagging replicas. limit is in bytes. */
 bool store_log_retention_fits(uint64_t bytes, uint64_t entries, uint64_t limit);
 

@@ -65,8 +65,8 @@ mesh_ms store_tail_ask(store_tail_request *request, const mesh_peer *peers, size
 /* Handles a response to store_tail_ask. Returns MESH_OK if the response contains the next log entries after index
  * `after`, which the caller must then store. Errors: MESH_AGAIN if the response is late or empty, or the peer does not
  * have the entries; MESH_MALFORMED. */
-MESH_MUST mesh_err store_tail_receive(store_tail_request *request, mesh_peer from, const Mesh__Msg *msg, uint64_t after,
-                                      mesh_time now);
+mesh_err store_tail_receive(store_tail_request *request, mesh_peer from, const Mesh__Msg *msg, uint64_t after,
+                            mesh_time now);
 /* Returns true if the caller should give up on the n peers. That is the case once request->failures, a total over all
  * peers, reaches n * STORE_TAIL_TRIES. */
 bool store_tail_exhausted(const store_tail_request *request, size_t n);
@@ -81,8 +81,7 @@ uint64_t store_tail_row(const Mesh__TailEntries *entries, store_key *key, mesh_b
 uint64_t store_tail_end(store_kv *kv);
 /* Finds the stored row that holds the first log entries after index `applied`, and passes these entries to the
  * callback. Errors: MESH_NOT_FOUND if there is no such row; MESH_CORRUPT; MESH_IO. */
-MESH_MUST mesh_err store_tail_replay(store_kv *kv, uint64_t applied, mesh_arena *arena, store_committed *committed,
-                                     void *arg);
+mesh_err store_tail_replay(store_kv *kv, uint64_t applied, mesh_arena *arena, store_committed *committed, void *arg);
 /* Deletes one batch of rows that are no longer needed. Each row holds several log entries, and its key is the index of
  * the last one. Deletes rows with keys from `from` up to `applied`. Returns the key of the next remaining row, or 0 if
  * there is none. */

@@ -28,6 +28,6 @@ void store_transfer_chain(uint8_t digest[STORE_TRANSFER_SUM], const uint8_t sum[
  * the applied index. Other rows whose key starts with 0x00 are local to a replica. */
 bool store_transfer_includes(mesh_slice key);
 /* Decodes the applied index from the value of the row that stores it (\0A). Errors: MESH_MALFORMED. */
-MESH_MUST mesh_err store_transfer_applied(mesh_slice value, uint64_t *index_p);
+mesh_err store_transfer_applied(mesh_slice value, uint64_t *index_p);
 
 #endif

@@ -37,13 +37,13 @@ typedef struct talk_irc_line { /* slices point into the parsed line */
 } talk_irc_line;
 
 /* Parses one line, without its newline. Returns MESH_MALFORMED if it is in none of the formats above. */
-MESH_MUST mesh_err talk_irc_parse(mesh_slice line, talk_irc_line *out);
+mesh_err talk_irc_parse(mesh_slice line, talk_irc_line *out);
 
 /* talk_irc_id converts a nick to a user ID. It writes each byte outside [A-Za-z0-9_-] as a dot and two hex digits, so
  * "[" becomes ".5b". talk_irc_nick is the inverse, for tests. Both return MESH_MALFORMED if the input is empty or
  * invalid. talk_irc_id returns MESH_TOO_BIG if the ID would exceed MESH_ID_MAX bytes. */
-MESH_MUST mesh_err talk_irc_id(mesh_slice nick, char out[MESH_ID_MAX + 1]);
-MESH_MUST mesh_err talk_irc_nick(const char *id, char out[MESH_ID_MAX + 1]);
+mesh_err talk_irc_id(mesh_slice nick, char out[MESH_ID_MAX + 1]);
+mesh_err talk_irc_nick(const char *id, char out[MESH_ID_MAX + 1]);
 
 typedef struct talk_irc_user {
     char id[MESH_ID_MAX + 1];
@@ -70,9 +70,9 @@ typedef struct talk_irc_log {
 /* Loads a log file. Returns MESH_IO if the file cannot be read, or MESH_TOO_BIG if it is too large. Returns
  * MESH_MALFORMED for an unknown format, a NUL byte, a nick that cannot be converted to an ID, or text that is neither
  * UTF-8 nor UTF-16 with a byte order mark. On failure, `why` describes the error and its line. */
-MESH_MUST mesh_err talk_irc_load(const char *path, talk_irc_log *log, char *why, size_t why_size);
+mesh_err talk_irc_load(const char *path, talk_irc_log *log, char *why, size_t why_size);
 /* Like talk_irc_load, but reads from memory. */
-MESH_MUST mesh_err talk_irc_read(mesh_slice bytes, talk_irc_log *log, char *why, size_t why_size);
+mesh_err talk_irc_read(mesh_slice bytes, talk_irc_log *log, char *why, size_t why_size);
 void talk_irc_fini(talk_irc_log *log);
 
 #endif

@@ -41,8 +41,8 @@ void talk_replay_destroy(talk_replay **replay_p);
  * talk_replay_turn. `expect` is the path of a file of expected deliveries, written by scripts/irc-list.mjs. If `expect`
  * is NULL, the expected deliveries are derived from the log. Returns MESH_IO if the file cannot be read. Returns
  * MESH_MALFORMED, with the line in `why`, if the file is invalid or does not match the log. */
-MESH_MUST mesh_err talk_replay_add(talk_replay *replay, talk_irc_log *log, const char *name, const char *expect,
-                                   char *why, size_t why_size);
+mesh_err talk_replay_add(talk_replay *replay, talk_irc_log *log, const char *name, const char *expect, char *why,
+                         size_t why_size);
 /* Advances the replay and returns the deadline for the next call. */
 mesh_ms talk_replay_turn(talk_replay *replay, mesh_ms now);
 bool talk_replay_done(const talk_replay *replay);

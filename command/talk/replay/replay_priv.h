@@ -77,8 +77,7 @@ void talk_replay_set_error(talk_replay *r, const char *format, ...) __attribute_
 /* These two functions build the list of messages that every member of the group must receive, from the log itself or
  * from the file at `path`. On MESH_IO or MESH_MALFORMED, `why` describes the error and its line. */
 void talk_replay_expect_log(talk_replay_group *g);
-MESH_MUST mesh_err talk_replay_expect_file(talk_replay *r, talk_replay_group *g, const char *path, char *why,
-                                           size_t why_size);
+mesh_err talk_replay_expect_file(talk_replay *r, talk_replay_group *g, const char *path, char *why, size_t why_size);
 /* Verifies a message that arrived at a member's device and updates the result counters. */
 void talk_replay_check_message(talk_replay *r, const talk_replay_group *g, talk_replay_member *to,
                                const Client__Message *m);

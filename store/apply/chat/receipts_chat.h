@@ -51,7 +51,7 @@ void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Advances the member's read marker to seq, which must be above the current marker. If `notify_authors` is set,
  * sends read receipts to the authors of the messages. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq,
-                                            bool notify_authors);
+mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq,
+                                  bool notify_authors);
 
 #endif

@@ -21,8 +21,7 @@ bool store_reports_is_message_key(mesh_slice key);
 void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__Msg *answer);
 /* For each reported message that is a reply, fills in its quote from the current version of the quoted message. The
  * quote of a cold message stays empty, so that a list never waits for cold storage. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_reports_fill_quotes(store_fsm *fsm, mesh_arena *arena, Mesh__ReportItem *const *items,
-                                             size_t n);
+mesh_err store_reports_fill_quotes(store_fsm *fsm, mesh_arena *arena, Mesh__ReportItem *const *items, size_t n);
 
 store_fsm_handler store_apply_report;
 store_fsm_handler store_apply_report_done;

@@ -12,11 +12,11 @@ Store__ColdBlockRow *store_cold_index_unpack(mesh_slice value, mesh_arena *arena
 /* Finds the block that contains seq. If there is none, finds the nearest block above seq if `up` is set, and otherwise
  * the nearest one below. Does not see the writes of the current log entry. *row_p is NULL on error. Errors:
  * MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_cold_index_seek(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat,
-                                         uint64_t seq, bool up, Store__ColdBlockRow **row_p);
+mesh_err store_cold_index_seek(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq, bool up,
+                               Store__ColdBlockRow **row_p);
 /* Like store_cold_index_seek, but finds only the block that contains seq, or the pack with that number. */
-MESH_MUST mesh_err store_cold_index_get(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
-                                        Store__ColdBlockRow **row_p);
+mesh_err store_cold_index_get(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
+                              Store__ColdBlockRow **row_p);
 /* Returns the block that contains the entry, or NULL if the entry is not cold. The result is valid until the next
  * lookup of a cold entry. An unreadable row sets fsm->error. */
 const Store__ColdBlockRow *store_cold_index_find(store_fsm *fsm, const char *chat, uint64_t seq);

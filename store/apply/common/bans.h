@@ -54,7 +54,7 @@ void store_bans_put(store_fsm *fsm, store_chat *chat, const Mesh__Ban *ban);
 void store_bans_remove(store_fsm *fsm, store_chat *chat, const char *user);
 
 /* Fills `list` with at most `limit` current bans of users whose IDs sort after `after`. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_bans_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *after,
-                                   size_t limit, Mesh__BanList *list);
+mesh_err store_bans_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *after, size_t limit,
+                         Mesh__BanList *list);
 
 #endif

@@ -56,7 +56,6 @@ size_t store_copy_expire(store_fsm *fsm, const char *chat, uint64_t seq);
 /* Reads a chat entry from the original or from this shard's copy, whichever is newer. The result is the entry as
  * stored: its quote and display names are not filled in, and a copy may be incomplete. Errors: MESH_NOT_FOUND if the
  * entry or its database file is missing; MESH_CORRUPT. */
-MESH_MUST mesh_err store_copy_read(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
-                                   Mesh__Entry **entry_p);
+mesh_err store_copy_read(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, Mesh__Entry **entry_p);
 
 #endif

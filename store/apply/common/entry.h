@@ -65,30 +65,30 @@ uint64_t store_entry_dedupe_deleted(store_fsm *fsm, const char *chat_id, const c
  * (store/apply/common/entry_resolve.h). Errors: MESH_NOT_FOUND if the entry does not exist; MESH_CORRUPT if it is
  * unreadable, or if a database file that may contain it is missing. on_cold applies both to the entry, which then
  * reads as MESH_NOT_FOUND, and to the message that it refers to, whose text is then left out. */
-MESH_MUST mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
-                                    store_on_cold on_cold, Mesh__Entry **entry_p);
+mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
+                          store_on_cold on_cold, Mesh__Entry **entry_p);
 /* Like store_entry_read, but does not read the other rows that hold the quote, edited text and user names. */
-MESH_MUST mesh_err store_entry_read_unresolved(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat,
-                                               uint64_t seq, store_on_cold on_cold, Mesh__Entry **entry_p);
+mesh_err store_entry_read_unresolved(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
+                                     store_on_cold on_cold, Mesh__Entry **entry_p);
 /* Reads only Entry.count, which is also known for a cold entry. Outputs 0 on error. Errors: as store_entry_read. */
-MESH_MUST mesh_err store_entry_read_count(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t seq,
-                                          uint64_t *count_p);
+mesh_err store_entry_read_count(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t seq,
+                                uint64_t *count_p);
 
 /* Like store_entry_read, but also looks among the copies that this shard keeps for old-format inbox rows
  * (store/apply/user/inbox_legacy.h). Such a row may omit the entry's body, and the entry's chat may be on another
  * shard. */
-MESH_MUST mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
-                                               store_on_cold on_cold, Mesh__Entry **entry_p);
+mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
+                                     store_on_cold on_cold, Mesh__Entry **entry_p);
 
 /* Reads a chat entry exactly as stored. If the chat has no such row here, reads the copy kept for old-format inbox rows
  * (store/apply/user/inbox_legacy.h). Errors: MESH_NOT_FOUND, even if the cause is a missing database file;
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
-                                        store_on_cold on_cold, Mesh__Entry **entry_p);
+mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, store_on_cold on_cold,
+                              Mesh__Entry **entry_p);
 
 /* Call after a lookup found neither a chat entry nor this shard's copy of it. LevelDB also reports "not found" for the
  * keys in a missing database file. Returns MESH_CORRUPT in that case, and MESH_NOT_FOUND otherwise. */
-MESH_MUST mesh_err store_entry_confirm_absent(store_fsm *fsm, const char *chat, uint64_t seq);
+mesh_err store_entry_confirm_absent(store_fsm *fsm, const char *chat, uint64_t seq);
 
 /* Rewrites the row of an existing entry. */
 void store_entry_save(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
@@ -111,13 +111,13 @@ void store_entry_enqueue(store_fsm *fsm, Mesh__Entry *entry);
 
 /* Finds the chat's last entry in the inbox of a user on this shard. Outputs the entry's seq (0 if there is none),
  * and the inbox_seq of the chat's last row, which may be a later channel notice. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_entry_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
-                                        const char *chat, uint64_t *last_seq_p, uint64_t *inbox_seq_p);
+mesh_err store_entry_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, const char *chat,
+                              uint64_t *last_seq_p, uint64_t *inbox_seq_p);
 
 /* Reads a user's row for one chat, given its key (store_key_user_chat). If the row does not exist, all fields are 0. If
  * `hot` is set, the row is cached. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_entry_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
-                                         Store__UserChatRow *row);
+mesh_err store_entry_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
+                               Store__UserChatRow *row);
 
 /* Returns true if the chat is in the user's chat list. A chat is listed once the inbox has received one of its entries
  * or, for a channel, an update for subscribers (Mesh__ChannelNotice). */

@@ -17,13 +17,12 @@
 /* Completes an entry that was read from its row: fills in a reply's quote, an edit's text, or the names of users.
  * entry->chat must be set. The quoted or edited message may not be stored on this shard. A quote then stays empty. For
  * an edit, entry->off is set, which tells the client to fetch the message. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, store_on_cold on_cold,
-                                            Mesh__Entry *entry);
+mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, store_on_cold on_cold, Mesh__Entry *entry);
 /* Copies the current text of the message `target` into an edit of it, or into the quote of a reply to it. Edits and
  * replies do not store that text themselves. Pass NULL if the message is missing. */
 void store_entry_resolve_target(Mesh__Entry *entry, const Mesh__Entry *target);
 /* Fills in the names of the users that the entry is about, if the chat is on this shard. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_entry_resolve_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
+mesh_err store_entry_resolve_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 /* Returns the entry as it is stored: without quoted text, an edit's text or the names of the users that it is about.
  * For a reply, the result points to *quote, so the caller must keep *quote valid. */
 Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote);
@@ -38,7 +37,7 @@ void store_entry_resolve_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t 
 /* Prepares an entry that is read through the user's inbox. If the message has an edit that has not reached this inbox
  * yet, removes the text. A current member receives the text later, with the edit. A user who has left the chat never
  * receives it. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_entry_resolve_inbox(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry *entry);
+mesh_err store_entry_resolve_inbox(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry *entry);
 /* Prepares an entry for a delivery, which has the same content for all recipients. A recipient may have left the chat
  * since the entry was written, and must not see later edits. If there is such an edit, the delivery omits the text.
  * Current members get the text later, with the edit entry. */

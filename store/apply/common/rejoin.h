@@ -9,7 +9,7 @@
 /* Returns true if the user can become a member once more. */
 bool store_rejoin_is_allowed(const store_fsm *fsm, const store_chat *chat, const char *user);
 /* Like store_chat_join, but first makes room for another span if the chat allows that. */
-MESH_MUST mesh_err store_rejoin_add(const store_fsm *fsm, store_chat *chat, const char *user, Mesh__Role role,
-                                    uint64_t seq, store_member **member_p);
+mesh_err store_rejoin_add(const store_fsm *fsm, store_chat *chat, const char *user, Mesh__Role role, uint64_t seq,
+                          store_member **member_p);
 
 #endif

@@ -68,17 +68,16 @@ void store_state_feed_user_key(store_key *key, mesh_slot slot, const char *user,
 store_scan store_state_feed_scan_users(struct store_fsm *fsm, const char *user, char table, const char *after);
 /* Reads one row directly, for use when no Raft log entry is being applied. If the row does not exist, *row is
  * initialized as empty. Borrows from arena. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_state_feed_read(struct store_fsm *fsm, mesh_arena *arena, const store_key *key,
-                                         Mesh__StateItem *row);
+mesh_err store_state_feed_read(struct store_fsm *fsm, mesh_arena *arena, const store_key *key, Mesh__StateItem *row);
 
 /* Stores the state_seq of the user's latest change in *head_p. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_state_feed_head(struct store_fsm *fsm, store_user *user, uint64_t *head_p);
+mesh_err store_state_feed_head(struct store_fsm *fsm, store_user *user, uint64_t *head_p);
 /* Writes the state feed items that the current Raft log entry has changed. Call it at the end of that log entry. The
  * items remain in fsm->entry.states until the next log entry, so that the leader can send them to the routers. */
 void store_state_feed_save(struct store_fsm *fsm);
 
 /* Fills a page with the items whose state_seq is above `after`, in ascending order. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_state_feed_page(struct store_fsm *fsm, mesh_arena *arena, const store_user *user,
-                                         uint64_t after, Mesh__StatePage *page);
+mesh_err store_state_feed_page(struct store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t after,
+                               Mesh__StatePage *page);
 
 #endif

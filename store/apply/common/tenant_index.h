@@ -28,7 +28,7 @@
 extern const char store_tenant_index_tables[];
 
 /* Loads fsm->has_tenant_index, and starts to index what store_rows_index reports. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_tenant_index_load(store_fsm *fsm);
+mesh_err store_tenant_index_load(store_fsm *fsm);
 
 char store_tenant_index_kind(char table); /* the table must be indexed */
 /* Returns the size of the table, slot, tenant and slash at the start of a row's key, or 0 if the row is not indexed. */
@@ -53,6 +53,6 @@ typedef struct store_tenant_slots {
 
 store_tenant_slots store_tenant_index_open(const store_fsm *fsm, const char *tenant, char kind, mesh_slot first);
 bool store_tenant_index_next(store_tenant_slots *slots);
-MESH_MUST mesh_err store_tenant_index_close(store_tenant_slots *slots, mesh_err err); /* as store_scan_close */
+mesh_err store_tenant_index_close(store_tenant_slots *slots, mesh_err err); /* as store_scan_close */
 
 #endif

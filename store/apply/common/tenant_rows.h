@@ -9,7 +9,7 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Fills an empty table. Errors: MESH_CORRUPT, or that of the database. */
-MESH_MUST mesh_err store_tenant_rows_load(store_kv *kv, mesh_tenant_table *table);
+mesh_err store_tenant_rows_load(store_kv *kv, mesh_tenant_table *table);
 
 /* `qid` is a user or a chat of the tenant. */
 bool store_tenant_rows_is_suspended(const store_fsm *fsm, const char *qid);

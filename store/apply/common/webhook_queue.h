@@ -50,7 +50,7 @@ typedef struct store_webhook_pending {
     const char *user; /* who caused the event; may be "" */
 } store_webhook_pending;
 
-MESH_MUST mesh_err store_webhook_queue_load(store_fsm *fsm); /* Errors: MESH_CORRUPT. */
+mesh_err store_webhook_queue_load(store_fsm *fsm); /* Errors: MESH_CORRUPT. */
 /* Queue an event for the webhooks that subscribe to it. store_webhook_queue_entry handles chat entries, and
  * store_webhook_queue_event handles reads, reports and subscribers who join or leave.
  * `report` is NULL except for HOOK_REPORTED. */
@@ -68,7 +68,7 @@ const store_webhook *store_webhook_queue_undelivered(const store_fsm *fsm);
 bool store_webhook_queue_is_due(const store_webhook *hook, uint64_t ts_ms, uint64_t now_ms);
 
 /* Reads a queue row into the arena. *row_p is NULL if it does not exist. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p);
+mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p);
 /* Deletes a queue row, and hides it from later messages of this log entry. */
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key);
 

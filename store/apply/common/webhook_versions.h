@@ -41,7 +41,7 @@ uint64_t store_webhook_versions_cutoff(uint64_t now_ms);
 /* Adds seq to the cursor's range of versions without a copy. The caller saves the cursor. */
 void store_webhook_versions_note_uncopied(mesh_arena *arena, Mesh__HookNews *cursor, uint64_t seq);
 /* Returns MESH_OK if the chat has a copy for any webhook. Errors: MESH_NOT_FOUND; as store_scan_close. */
-MESH_MUST mesh_err store_webhook_versions_exist(store_fsm *fsm, mesh_slot slot, const char *chat);
+mesh_err store_webhook_versions_exist(store_fsm *fsm, mesh_slot slot, const char *chat);
 
 /* Makes this open stream a partial of the next chat entry. NULL means that the entry may delete unknown streams. */
 void store_webhook_versions_note_stream(store_fsm *fsm, const Mesh__Entry *message);

@@ -185,7 +185,7 @@ void store_chats_set_limits(store_chats *chats, size_t capacity, size_t bytes);
 const mesh_table *store_chats_table(const store_chats *chats); /* the cached chats by ID, for prefetching */
 /* Looks up a chat, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_chats_get(store_chats *chats, const char *id, store_chat **chat_p);
+mesh_err store_chats_get(store_chats *chats, const char *id, store_chat **chat_p);
 store_chat *store_chats_cached(const store_chats *chats, const char *id); /* NULL if the chat is not in the cache */
 /* Returns the chat's name without loading its members, of which a large group may have thousands. Returns NULL if the
  * chat is not stored here. Otherwise sets *author_p to the user who set the name, or to "". */
@@ -218,7 +218,7 @@ void store_chat_set_author(store_chat *chat, store_chat_detail detail, const cha
 void store_chat_save(const store_chat *chat, store_rows *rows);
 void store_chat_save_member(store_chat *chat, store_member *member, store_rows *rows);
 /* Appends a member from its row. Rows must be loaded in key order. arena is scratch space. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, mesh_slice user, mesh_slice value);
+mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, mesh_slice user, mesh_slice value);
 
 /* Returns how many members have read the last message, without its author. Only the first call after a new entry visits
  * all members; store_chat_save_member keeps the count current after that. */
@@ -249,8 +249,7 @@ size_t store_chat_index_after(const store_chat *chat, const char *user);
 void store_member_merge_spans(store_member *member, uint64_t secret_seq);
 /* Adds or re-adds the user as a member from seq onward. Errors: MESH_FULL if the user has already joined
  * STORE_SPANS_MAX times, or if the chat would exceed STORE_MEMBER_ROWS_MAX. */
-MESH_MUST mesh_err store_chat_join(store_chat *chat, const char *user, Mesh__Role role, uint64_t seq,
-                                   store_member **member_p);
+mesh_err store_chat_join(store_chat *chat, const char *user, Mesh__Role role, uint64_t seq, store_member **member_p);
 /* Ends the membership of a current member. seq is the last entry that the member receives. */
 void store_chat_part(store_chat *chat, store_member *member, uint64_t seq);
 

@@ -29,12 +29,12 @@
 /* Finishes loading a user for whom no user row or inbox row was found. If the user has no device either, sets
  * `is_placeholder`. The user's last inbox position (`head`) and chat counts are then computed from the per-chat 'u'
  * rows. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_placeholder_user_load(store_kv *kv, mesh_arena *arena, store_user *user);
+mesh_err store_placeholder_user_load(store_kv *kv, mesh_arena *arena, store_user *user);
 /* Converts a placeholder (see above) to a regular user, who has a user row and receives inbox rows. Does nothing for
  * other users. */
 void store_placeholder_user_wake(store_user *user, store_rows *rows);
 /* Converts all placeholders in a moving slot to regular users, because the slot's new shard may run a release that does
  * not support placeholders. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh_slot slot, store_rows *rows);
+mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh_slot slot, store_rows *rows);
 
 #endif

@@ -32,15 +32,15 @@ void store_rows_set_indexer(store_rows *rows, store_rows_watcher *indexer, void 
 
 /* Reads a row. `value` is valid until the next call. If `hot` is set, the row is cached. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_rows_get(store_rows *rows, const store_key *key, bool hot, mesh_slice *value);
+mesh_err store_rows_get(store_rows *rows, const store_key *key, bool hot, mesh_slice *value);
 /* Reads and decodes a row. row_p is the address of a pointer to a message of type desc, which is set to NULL on error.
  * Errors: MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_rows_read(store_rows *rows, const store_key *key, const ProtobufCMessageDescriptor *desc,
-                                   mesh_arena *arena, void *row_p);
+mesh_err store_rows_read(store_rows *rows, const store_key *key, const ProtobufCMessageDescriptor *desc,
+                         mesh_arena *arena, void *row_p);
 /* Overwrites the initialized `message` with the row, or leaves it unchanged if there is no row. Errors: MESH_CORRUPT.
  */
-MESH_MUST mesh_err store_rows_fill(store_rows *rows, const store_key *key, bool hot, mesh_arena *arena,
-                                   ProtobufCMessage *message);
+mesh_err store_rows_fill(store_rows *rows, const store_key *key, bool hot, mesh_arena *arena,
+                         ProtobufCMessage *message);
 /* Returns true if reading the row by its key cannot wait for the disk, because it is hot or was just written. */
 bool store_rows_is_in_memory(const store_rows *rows, const store_key *key);
 /* Loads those of n rows that are hot into the CPU's cache. n is at most MESH_TABLE_MANY. */

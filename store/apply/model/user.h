@@ -195,9 +195,9 @@ void store_users_destroy(store_users **users_p);
 void store_users_set_limit(store_users *users, size_t capacity);
 const mesh_table *store_users_table(const store_users *users); /* the cached users by ID, for prefetching */
 /* Looks up a user, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_users_get(store_users *users, const char *id, store_user **user_p);
+mesh_err store_users_get(store_users *users, const char *id, store_user **user_p);
 store_user *store_users_cached(const store_users *users, const char *id); /* NULL if the user is not in the cache */
-MESH_MUST mesh_err store_users_load_devices(store_users *users, store_user *user);
+mesh_err store_users_load_devices(store_users *users, store_user *user);
 /* Returns the chat lists of all users. The result is borrowed. */
 store_recents *store_users_recents(store_users *users);
 /* Shrinks the cache to its limit. Call only between log entries. */

@@ -28,7 +28,7 @@ typedef struct store_chat_walk {
 /* Returns up to `max` chats, starting at the request's position. user->recent must be loaded. */
 store_chat_walk store_chat_walk_next(mesh_arena *arena, store_user *user, const Mesh__UserChats *ask, size_t max);
 /* Sets *token_p to the token of the page that starts after walk->chats[last]. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_chat_walk_token(store_fsm *fsm, mesh_arena *arena, const store_chat_walk *walk, size_t last,
-                                         char **token_p);
+mesh_err store_chat_walk_token(store_fsm *fsm, mesh_arena *arena, const store_chat_walk *walk, size_t last,
+                               char **token_p);
 
 #endif

@@ -18,8 +18,8 @@ typedef struct store_entry_cursor {
 
 store_entry_cursor store_entry_cursor_open(store_fsm *fsm, const store_chat *chat);
 /* Returns err, or the cursor's own error if err is MESH_OK. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_entry_cursor_close(store_entry_cursor *cursor, mesh_err err);
-MESH_MUST mesh_err store_entry_cursor_status(const store_entry_cursor *cursor); /* the error so far */
+mesh_err store_entry_cursor_close(store_entry_cursor *cursor, mesh_err err);
+mesh_err store_entry_cursor_status(const store_entry_cursor *cursor); /* the error so far */
 
 /* Moves to the entry `seq`. If it is missing, moves to the nearest entry above it if `up` is set, and otherwise to the
  * nearest one below. Returns the seq of that entry, or 0 if there is none. */

@@ -14,8 +14,8 @@ bool store_metadata_filter_matches(store_fsm *fsm, const store_chat *chat, const
                                    const char *filter);
 /* Sets *may_p to false if this shard stores the chat, and the chat's item in the user's list would not match. Loads the
  * chat only if its row matches. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_metadata_filter_check(store_fsm *fsm, mesh_arena *arena, const char *chat, const char *user,
-                                               const char *filter, bool *may_p);
+mesh_err store_metadata_filter_check(store_fsm *fsm, mesh_arena *arena, const char *chat, const char *user,
+                                     const char *filter, bool *may_p);
 /* Returns false if the filter is true of every chat. */
 bool store_metadata_filter_is_set(const char *filter);
 

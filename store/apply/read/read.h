@@ -17,7 +17,7 @@ store_fsm_reader store_read_history;
 store_fsm_reader store_read_chat_event;
 store_fsm_reader store_read_user_chats;
 /* Loads user->recent, unless it is loaded. Call store_recent_keep after using it. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_load_recent(store_fsm *fsm, mesh_arena *arena, store_user *user);
+mesh_err store_read_load_recent(store_fsm *fsm, mesh_arena *arena, store_user *user);
 store_fsm_reader store_read_card;
 store_fsm_reader store_read_unread;
 store_fsm_reader store_read_threads;
@@ -35,8 +35,8 @@ store_fsm_reader store_read_inbox;
 store_fsm_reader store_read_channel;
 
 /* Reads one page of the entries after seq `after`, in a form that is the same for all users. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_entries_after(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
-                                            Mesh__Page *page);
+mesh_err store_read_entries_after(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
+                                  Mesh__Page *page);
 
 /* Returns the number of protobuf elements (submessages and repeated values) that the entry adds to a page. A page holds
  * at most STORE_PAGE_ELEMENTS. */

@@ -31,7 +31,7 @@ void store_read_directory_skip(store_key *key, const char *id);
 mesh_qid store_read_directory_id(mesh_slice key); /* the user or chat of a row in such a range */
 
 /* Applies the request's filter to the first row of an ID. Errors: MESH_NOT_FOUND if it does not match; MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_directory_selects(store_directory_step *step, mesh_arena *arena, mesh_slice value);
+mesh_err store_read_directory_selects(store_directory_step *step, mesh_arena *arena, mesh_slice value);
 /* Returns true if the room directory shows this chat. The step then loads the chat. */
 bool store_read_directory_shows(store_directory_step *step, const Store__ChatRow *row);
 

@@ -18,8 +18,8 @@ void store_read_push_backlog_fini(store_push_backlog *backlog);
 
 /* Searches up to STORE_PUSH_ENTRIES more rows. Sets *done_p if the search has reached the rows that a job reads itself.
  * Until then, the results of a job would move notified_upto past pending messages. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_push_search(store_fsm *fsm, mesh_arena *arena, const char *user,
-                                          store_push_backlog *backlog, bool *done_p);
+mesh_err store_read_push_search(store_fsm *fsm, mesh_arena *arena, const char *user, store_push_backlog *backlog,
+                                bool *done_p);
 
 /* The devices that a job covers. */
 typedef enum store_read_push_scope {
@@ -31,9 +31,9 @@ typedef enum store_read_push_scope {
 /* Builds the user's push job, which borrows from arena. If nothing is due, *job_p is NULL, and *later_ms is the time at
  * which a deferred notification becomes due (0 if there is none). Sets *saw_earlier if the user has seen all messages
  * that earlier notifications announced. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *user,
-                                       const store_push_backlog *backlog, uint64_t now_ms, store_read_push_scope scope,
-                                       Mesh__PushJob **job_p, uint64_t *later_ms, bool *saw_earlier);
+mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *user, const store_push_backlog *backlog,
+                             uint64_t now_ms, store_read_push_scope scope, Mesh__PushJob **job_p, uint64_t *later_ms,
+                             bool *saw_earlier);
 
 /* Call after store_read_push_job found nothing to send. That function rereads the inbox back to the last position that
  * was handled for each device (notified_upto), which gets slower as the inbox grows. If a device is far behind, this
@@ -43,7 +43,7 @@ bool store_read_push_idle(store_fsm *fsm, mesh_arena *arena, const char *user, u
 
 /* A quick check for pending notifications. It may give false positives, but never false negatives. Errors:
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_push_may_be_pending(store_fsm *fsm, const char *user, bool *may);
+mesh_err store_read_push_may_be_pending(store_fsm *fsm, const char *user, bool *may);
 
 /* Returns true if the ack changes nothing and need not be logged. Clients send such acks when they gain or lose
  * focus. */
@@ -51,7 +51,7 @@ bool store_read_push_ack_is_redundant(store_fsm *fsm, const Mesh__InboxAck *ack)
 
 /* Sets *gone_p if the message of this inbox row was deleted or no longer exists. If the row holds only a reference to
  * the message, this reads the message itself to find out. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p);
+mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p);
 
 /* Serves a push_ask from an operator or the user: reports the user's registrations and notification results. */
 void store_read_push_log(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask, uint64_t now_ms,

@@ -11,10 +11,10 @@
 #define STORE_RECORDS_REPORTS 100
 
 /* Sets *exists_p to whether one of the exported tables has a row of the user. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_read_records_exist(store_fsm *fsm, const store_user *user, bool *exists_p);
+mesh_err store_read_records_exist(store_fsm *fsm, const store_user *user, bool *exists_p);
 /* Reads the records on the user's shard. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_records_of_account(store_fsm *fsm, mesh_arena *arena, store_user *user,
-                                                 Mesh__AccountRecords **records_p);
+mesh_err store_read_records_of_account(store_fsm *fsm, mesh_arena *arena, store_user *user,
+                                       Mesh__AccountRecords **records_p);
 /* Serves records_read. A chat that does not exist has no records. */
 store_fsm_reader store_read_records_of_chat;
 

@@ -27,7 +27,7 @@ store_tenant_list store_read_tenant_list(const store_fsm *fsm, const Mesh__Msg *
 /* Builds the prefix of the tenant's rows in a slot, and the lowest key that the request reads there. */
 void store_read_tenant_range(const store_tenant_list *list, uint32_t slot, store_key *prefix, store_key *from);
 /* Decodes a UserBan or a ReportItem. Errors: MESH_NOT_FOUND if the list omits the row; MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_tenant_item(const store_fsm *fsm, const store_tenant_list *list, mesh_arena *arena,
-                                          mesh_slice value, void **item_p);
+mesh_err store_read_tenant_item(const store_fsm *fsm, const store_tenant_list *list, mesh_arena *arena,
+                                mesh_slice value, void **item_p);
 
 #endif

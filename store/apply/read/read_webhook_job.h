@@ -8,8 +8,7 @@
  * accepted the job. If only *job_p is NULL, there is nothing to send, and *done_p may be logged immediately. If both
  * are NULL, nothing is pending on this shard. Both results borrow from arena, hook and chat. max_events is 1 to
  * STORE_WEBHOOK_QUEUE_EVENTS. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, const char *chat,
-                                          size_t max_events, uint64_t now_ms, Mesh__HookJob **job_p,
-                                          Mesh__HookDone **done_p);
+mesh_err store_read_webhook_job(store_fsm *fsm, mesh_arena *arena, const char *hook, const char *chat,
+                                size_t max_events, uint64_t now_ms, Mesh__HookJob **job_p, Mesh__HookDone **done_p);
 
 #endif

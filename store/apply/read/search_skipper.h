@@ -25,7 +25,7 @@ typedef enum store_search_verdict {
 store_search_skipper store_search_skipper_open(store_fsm *fsm, const store_chat *chat, const store_search_text *search,
                                                const Mesh__SearchCriteria *criteria);
 /* Returns err, or the error of reading the index if err is MESH_OK. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err store_search_skipper_close(store_search_skipper *skipper, mesh_err err);
+mesh_err store_search_skipper_close(store_search_skipper *skipper, mesh_err err);
 /* Tests the filter of the block at first_seq. Resets fsm->row_arena. */
 store_search_verdict store_search_skipper_test(store_search_skipper *skipper, uint64_t first_seq);
 

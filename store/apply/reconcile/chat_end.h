@@ -16,18 +16,17 @@ typedef struct store_chat_source { /* where a chat's rows are */
 } store_chat_source;
 
 /* Fills `end`. `inbox` is what the user's shard has. */
-MESH_MUST mesh_err store_chat_end_read(store_chat_source from, const char *user, const Mesh__InboxEnd *inbox,
-                                       Mesh__ChatEnd *end);
+mesh_err store_chat_end_read(store_chat_source from, const char *user, const Mesh__InboxEnd *inbox, Mesh__ChatEnd *end);
 
 /* Reads the seq and the message count of the last entry. Both are 0 if the chat has no entries. */
-MESH_MUST mesh_err store_chat_end_head(store_chat_source from, uint64_t *seq_p, uint64_t *count_p);
+mesh_err store_chat_end_head(store_chat_source from, uint64_t *seq_p, uint64_t *count_p);
 /* Returns the last seq, up to `head`, that the member may read, or 0 if there is none. */
 uint64_t store_chat_end_of_member(const Store__MemberRow *member, uint64_t head);
 /* A user's own message, or leaving the chat, marks all earlier messages as read. If the chat has lost that entry, they
  * are unread again. This function lowers the read position *count_p to the last entry up to `last_seq` that the user
  * has marked as read (`read_seq`), or that itself marks the chat as read. */
-MESH_MUST mesh_err store_chat_end_limit_read(store_chat_source from, const char *user, uint64_t read_seq,
-                                             uint64_t last_seq, uint64_t *count_p);
+mesh_err store_chat_end_limit_read(store_chat_source from, const char *user, uint64_t read_seq, uint64_t last_seq,
+                                   uint64_t *count_p);
 /* Returns the last cold block that starts at or before seq, or NULL. */
 const Store__ColdBlockRow *store_chat_end_block(store_chat_source from, uint64_t seq);
 

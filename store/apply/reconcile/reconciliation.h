@@ -10,7 +10,7 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_reconciliation_load(store_fsm *fsm);
+mesh_err store_reconciliation_load(store_fsm *fsm);
 
 bool store_reconciliation_is_paused(const store_fsm *fsm);
 /* Returns the recovered shard whose phases run next, or MESH_NODES_MAX. The earliest phase goes first. */

@@ -29,13 +29,13 @@
 #define STORE_PASSWORD_MAX 127 /* maximum hash length; libsodium uses 128 bytes including the NUL */
 
 /* Sets *registered_p to whether the user is registered. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *registered_p);
+mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *registered_p);
 /* Sets *never_p to true if the user is not registered and has never done anything, such as writing in a chat, blocking
  * a user or adding a contact. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_account_is_unused(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *never_p);
+mesh_err store_account_is_unused(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *never_p);
 /* Sets *account_p to the value of Token.account for the user's account, or to 0 if there is none. Errors:
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_account_identity(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t *account_p);
+mesh_err store_account_identity(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t *account_p);
 /* Serves account_ask: returns the user's password hash, name and revocation time. */
 store_fsm_reader store_account_read;
 /* Responds with FAULT_UNAUTHORIZED, and says whether a logout has ended the token. `device` is NULL over HTTP. */
@@ -65,8 +65,7 @@ store_fsm_handler store_apply_spend;
 
 /* Reads a user's profile. If `known` is set, only registered users have a profile, and *card_p is NULL for any other
  * user. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_account_read_card(store_fsm *fsm, mesh_arena *arena, const char *id, bool known,
-                                           Mesh__Card **card_p);
+mesh_err store_account_read_card(store_fsm *fsm, mesh_arena *arena, const char *id, bool known, Mesh__Card **card_p);
 
 /* Reads a user's avatar and metadata, and leaves both unchanged if the user has no profile. Returns false if the user
  * is on another shard. */

@@ -29,7 +29,7 @@ bool store_block_policy_silences(store_fsm *fsm, store_user *user, const char *a
 /* ---- outside of the log ---- */
 
 /* Sets *blocked_p like the result of store_block_policy_silences for a new entry. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_block_policy_read(store_fsm *fsm, mesh_arena *arena, const store_user *user,
-                                           const char *author, bool *blocked_p);
+mesh_err store_block_policy_read(store_fsm *fsm, mesh_arena *arena, const store_user *user, const char *author,
+                                 bool *blocked_p);
 
 #endif

@@ -25,7 +25,7 @@ store_erase_names_outcome store_erase_names_step(store_fsm *fsm, store_sweep_bud
 
 /* Removes erased users' names from `entry` now, as the unfinished background jobs would do later. Call it for each
  * inbox row that moves to another shard, because the jobs do not move with the row. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_erase_names_apply(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
+mesh_err store_erase_names_apply(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
 /* Schedules a background job for a deleted chat. The job removes the content from this shard's copies of the chat's
  * entries before last_seq. */

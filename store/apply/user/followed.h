@@ -31,11 +31,10 @@ void store_followed_read_all(store_fsm *fsm, const store_user *user);
 void store_followed_erase(store_fsm *fsm, store_user *user);
 
 /* Lists the user's threads in `chat`, or in all chats if it is empty, in no particular order. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_followed_load(store_fsm *fsm, mesh_arena *arena, const char *user, const char *chat,
-                                       store_followed_list *list);
+mesh_err store_followed_load(store_fsm *fsm, mesh_arena *arena, const char *user, const char *chat,
+                             store_followed_list *list);
 /* Sums the user's rows. The totals are never stored, so they cannot drift. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_followed_sum(store_fsm *fsm, mesh_arena *arena, const char *user,
-                                      store_followed_totals *totals);
+mesh_err store_followed_sum(store_fsm *fsm, mesh_arena *arena, const char *user, store_followed_totals *totals);
 /* Returns NULL if the user does not follow the thread, or on failure (see fsm->error). */
 Mesh__ThreadState *store_followed_get(store_fsm *fsm, mesh_arena *arena, const store_user *user, const char *chat,
                                       uint64_t thread);

@@ -28,10 +28,10 @@ size_t store_inbox_legacy_changed(store_fsm *fsm, const store_chat *chat, const 
 
 /* If the appended entry edits or deletes a message, replaces or removes that message's old text in the recipients'
  * legacy inbox rows. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_inbox_legacy_appended(store_fsm *fsm, const Mesh__Append *append);
+mesh_err store_inbox_legacy_appended(store_fsm *fsm, const Mesh__Append *append);
 
 /* Call for each entry that was still undelivered when its chat moved to this shard. If the entry edits or deletes a
  * message, updates that message in the members' legacy inbox rows on this shard. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_inbox_legacy_adopted(store_fsm *fsm, const Mesh__Entry *entry);
+mesh_err store_inbox_legacy_adopted(store_fsm *fsm, const Mesh__Entry *entry);
 
 #endif

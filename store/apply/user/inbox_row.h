@@ -45,20 +45,19 @@ bool store_inbox_row_is_blank(const Mesh__Entry *row);
 /* Looks up the chat entry for an inbox row. On input, *entry_p is the row, in the old or the current format. On return,
  * it is the whole chat entry in its current state, not filtered by what the user may see. Errors: MESH_NOT_FOUND if the
  * chat entry is missing, in which case *entry_p is unchanged; MESH_CORRUPT. */
-MESH_MUST mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, store_on_cold on_cold,
-                                          Mesh__Entry **entry_p);
+mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, store_on_cold on_cold, Mesh__Entry **entry_p);
 
 /* `entry` was expanded from a row of this `kind`. It is a tombstone if the chat was deleted or the entry has expired.
  * If it ended the user's membership, turns it back into an event that lists only this user, because no later entry
  * would tell the user's devices. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_inbox_row_restore_departure(store_fsm *fsm, mesh_arena *arena, const char *user,
-                                                     Mesh__EntryKind kind, Mesh__Entry *entry);
+mesh_err store_inbox_row_restore_departure(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__EntryKind kind,
+                                           Mesh__Entry *entry);
 
 /* Like store_inbox_row_expand, but returns the entry as `user` may see it. Text from an edit that has not reached the
  * user's inbox is withheld. A missing entry is returned without content. The entry that ended the user's membership
  * keeps its kind, even in a deleted chat. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *user, store_on_cold on_cold,
-                                        Mesh__Entry **entry_p);
+mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *user, store_on_cold on_cold,
+                              Mesh__Entry **entry_p);
 
 /* Returns true if the row needs a cold entry. Catching up never waits for the cold store, so a device that needs the
  * row must resync. The functions above report the same in Entry.offloaded. Resets fsm->row_arena. */

@@ -34,7 +34,7 @@
 #define STORE_INBOX_SWEEP_BYTES (1024u * 1024) /* a step ends once it has read this many bytes of entries */
 
 /* Loads fsm->sweep and fsm->has_copies. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_inbox_sweep_load(store_fsm *fsm);
+mesh_err store_inbox_sweep_load(store_fsm *fsm);
 
 /* Returns true if old-format inbox rows are still being converted, or if a job that removes erased, expired or deleted
  * data (store/apply/user/erase_names.h) may be unfinished. */

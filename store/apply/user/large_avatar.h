@@ -9,6 +9,6 @@
 void store_large_avatar_set(store_fsm *fsm, const store_user *user, const char *image);
 
 /* Adds the large avatar of card->user to `card`, if there is one. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_large_avatar_read(store_fsm *fsm, mesh_arena *arena, Mesh__Card *card);
+mesh_err store_large_avatar_read(store_fsm *fsm, mesh_arena *arena, Mesh__Card *card);
 
 #endif

@@ -35,7 +35,7 @@ bool store_pending_chats_apply_to(const store_fsm *fsm, const store_user *user);
 
 /* Call with `included` false when the chat opens, and with true when it closes. The caller saves `sums`. Errors:
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_pending_chats_set_included(store_fsm *fsm, const store_user *user, Store__TotalsRow *sums,
-                                                    const char *chat, bool included);
+mesh_err store_pending_chats_set_included(store_fsm *fsm, const store_user *user, Store__TotalsRow *sums,
+                                          const char *chat, bool included);
 
 #endif

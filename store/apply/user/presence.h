@@ -75,22 +75,22 @@ void store_last_seen_update(store_fsm *fsm, store_user *user, uint64_t ms);
 void store_presence_hide(store_fsm *fsm, store_user *user, uint64_t until_ms);
 void store_presence_unhide(store_fsm *fsm, store_user *user);
 /* Stores the user's last seen time in *ms_p, or 0 if the user was never seen. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_last_seen_get(store_fsm *fsm, store_user *user, uint64_t *ms_p);
+mesh_err store_last_seen_get(store_fsm *fsm, store_user *user, uint64_t *ms_p);
 
 store_fsm_handler store_apply_last_seen;
 
 /* ---- lookups (presence_set.c) ---- */
 /* Reads whether another person has blocked the user. `key` comes from store_key_blocker, and identifies both. *block_p
  * counts that person's blocks and unblocks, so an odd value means blocked. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p);
+mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p);
 /* Returns true if `group_presence` is enabled in this node's config for the tenant of the ID. Configs can differ
  * between replicas, so the result must not affect any row. */
 bool store_presence_is_shared_in_groups(const store_fsm *fsm, const char *qid);
 /* Sets *hides_p if the user hides their last seen time from everyone. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_presence_hides(store_fsm *fsm, const store_user *user, bool *hides_p);
+mesh_err store_presence_hides(store_fsm *fsm, const store_user *user, bool *hides_p);
 
 /* Reads the user's presence visibility settings, or the defaults. Borrows from arena. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_presence_read_audience(store_fsm *fsm, mesh_arena *arena, const store_user *user,
-                                                Mesh__Audience *audience);
+mesh_err store_presence_read_audience(store_fsm *fsm, mesh_arena *arena, const store_user *user,
+                                      Mesh__Audience *audience);
 
 #endif

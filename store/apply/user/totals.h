@@ -34,22 +34,21 @@ typedef struct store_totals_counts {
 /* Computes a chat's unread counts from the user's row for the chat and from the state feed. The user is in `slot`.
  * Danger: each user's counts are summed over all chats and stored on disk. If a new version of this function gives a
  * different result for the same rows, those sums must be rebuilt. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_totals_count(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
-                                      const char *chat, store_totals_counts *counts);
+mesh_err store_totals_count(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, const char *chat,
+                            store_totals_counts *counts);
 void store_totals_add(Store__TotalsRow *sums, store_totals_counts counts);
 void store_totals_subtract(Store__TotalsRow *sums, store_totals_counts counts);
 
 /* Reads the user's sums. If there are none, all fields are 0. Borrows from arena. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_totals_get(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
-                                    Store__TotalsRow *sums);
+mesh_err store_totals_get(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, Store__TotalsRow *sums);
 bool store_totals_is_open(const Store__TotalsRow *sums, const char *chat);
 
 /* Scans the keys that start with `prefix` and end with a chat ID, and calls `visit` for each chat in key order. The
  * scan starts after the chat `after`. Each visit decrements *left_p, and the scan stops at 0. Sets *done_p if no chat
  * remains. Errors: MESH_CORRUPT. */
 typedef mesh_err store_totals_visit(void *arg, const char *chat);
-MESH_MUST mesh_err store_totals_scan(store_fsm *fsm, const store_key *prefix, const char *after, size_t *left_p,
-                                     store_totals_visit *visit, void *arg, bool *done_p);
+mesh_err store_totals_scan(store_fsm *fsm, const store_key *prefix, const char *after, size_t *left_p,
+                           store_totals_visit *visit, void *arg, bool *done_p);
 
 /* Call before writing a 'u' row (a user's row for a chat) or a 'k' row (a state feed item). The write may change the
  * chat's unread counts, so this subtracts them from the user's stored unread sums. They are added back once enough

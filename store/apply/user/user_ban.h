@@ -12,8 +12,8 @@
 
 bool store_user_ban_is_current(const Mesh__UserBan *ban, uint64_t now_ms);
 /* Sets *ban_p to the ban that is in effect at now_ms, or to NULL. Allocates from arena. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_user_ban_get(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t now_ms,
-                                      Mesh__UserBan **ban_p);
+mesh_err store_user_ban_get(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t now_ms,
+                            Mesh__UserBan **ban_p);
 /* Returns true if a user of this shard is banned at the time of the log entry. Does not load the user. */
 bool store_user_ban_applies(store_fsm *fsm, const char *user);
 /* Returns true if the user is not banned at now_ms. Otherwise puts the error into `answer`. */

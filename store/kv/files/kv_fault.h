@@ -28,6 +28,6 @@ bool store_kv_fault_damaged_file(char *file, size_t size);
 void store_kv_fault_mark(const char *file);
 /* If the directory `path` has an UNREADABLE marker, tries to read the file that the marker names, and deletes the
  * marker on success. Errors: MESH_CORRUPT if the file is still unreadable; `why` then contains the file's name. */
-MESH_MUST mesh_err store_kv_fault_check(const char *path, char *why, size_t why_size);
+mesh_err store_kv_fault_check(const char *path, char *why, size_t why_size);
 
 #endif

@@ -47,7 +47,7 @@ bool store_kv_files_any(const char *path, char *name, size_t name_size);
 
 /* Copies the closed database in `from` to the new directory `to`. Complete table files never change, so the copy shares
  * them where mesh_hard_link can. Errors: as mesh_file_copy. */
-MESH_MUST mesh_err store_kv_files_clone(const char *from, const char *to);
+mesh_err store_kv_files_clone(const char *from, const char *to);
 
 /* Returns true if another process has the database open, that is, holds LevelDB's lock on <path>/LOCK. */
 bool store_kv_files_in_use(const char *path);
@@ -65,6 +65,6 @@ bool store_kv_files_find_bad(const char *path, char *why, size_t why_size);
  * Any other corruption of a write-ahead log is also rejected here, because LevelDB would modify files before detecting
  * the corruption. Corrupt manifests are left for LevelDB to detect. Errors: MESH_CORRUPT; why contains the file and
  * offset. */
-MESH_MUST mesh_err store_kv_files_check(const char *path, char *why, size_t why_size);
+mesh_err store_kv_files_check(const char *path, char *why, size_t why_size);
 
 #endif

@@ -33,7 +33,7 @@ typedef struct store_kv_manifest {
 /* Reads the records that the manifest of the database in `path` has gained since the last call, up to the first bad or
  * incomplete one. LevelDB may be running, but must not have been opened since that call. A directory without a manifest
  * has no files. Errors: MESH_IO, after which `manifest` is unchanged. */
-MESH_MUST mesh_err store_kv_manifest_update(store_kv_manifest *manifest, const char *path);
+mesh_err store_kv_manifest_update(store_kv_manifest *manifest, const char *path);
 void store_kv_manifest_fini(store_kv_manifest *manifest);
 
 #endif

@@ -10,7 +10,7 @@
  * that the directory's owner cannot read. */
 bool store_kv_overlay_is_needed(const char *path);
 /* Creates an overlay for the database in `path` under $TMPDIR or /tmp. Errors: MESH_IO, with the reason in why. */
-MESH_MUST mesh_err store_kv_overlay_create(const char *path, char overlay[MESH_FILE_PATH], char *why, size_t why_size);
+mesh_err store_kv_overlay_create(const char *path, char overlay[MESH_FILE_PATH], char *why, size_t why_size);
 void store_kv_overlay_remove(const char *overlay);
 
 #endif

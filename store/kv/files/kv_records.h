@@ -21,12 +21,12 @@ typedef struct store_kv_records_found {
 } store_kv_records_found;
 
 /* Scans a file up to its first bad record. Errors: as mesh_file_read. */
-MESH_MUST mesh_err store_kv_records_scan(const char *file, store_kv_records_found *found);
+mesh_err store_kv_records_scan(const char *file, store_kv_records_found *found);
 
 typedef void store_kv_records_visitor(void *arg, mesh_slice record);
 /* Like store_kv_records_scan, but starts at the offset `from`, which is 0 or the good_end of an earlier call. Passes
  * each complete record to `visit`. After an error, it has passed none. */
-MESH_MUST mesh_err store_kv_records_read(const char *file, uint64_t from, store_kv_records_found *found,
-                                         store_kv_records_visitor *visit, void *arg);
+mesh_err store_kv_records_read(const char *file, uint64_t from, store_kv_records_found *found,
+                               store_kv_records_visitor *visit, void *arg);
 
 #endif

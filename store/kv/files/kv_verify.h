@@ -18,7 +18,6 @@ typedef struct store_kv_verification {
 
 /* Implements store_kv_view_verify for the database in `path`. It updates `manifest`, which saves the next call from
  * reading the whole manifest again. */
-MESH_MUST mesh_err store_kv_verify_range(store_kv_verification *verification, store_kv_manifest *manifest,
-                                         const char *path);
+mesh_err store_kv_verify_range(store_kv_verification *verification, store_kv_manifest *manifest, const char *path);
 
 #endif

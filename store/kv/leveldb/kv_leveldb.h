@@ -187,19 +187,19 @@ struct store_kv {
 };
 
 /* Opens the LevelDB database in directory path. `base` must not move until it is closed. Errors: as store_kv_open. */
-MESH_MUST mesh_err store_kv_database_open(kv_database *base, const char *path, const store_kv_options *options,
-                                          char *why, size_t why_size);
+mesh_err store_kv_database_open(kv_database *base, const char *path, const store_kv_options *options, char *why,
+                                size_t why_size);
 void store_kv_database_close(kv_database *base);
 /* Writes and syncs a batch, on any thread. After one write has failed, all later ones return its error and write
  * nothing: LevelDB would append them to a torn record, report success, and lose them. Errors: as store_kv_error. */
 MESH_MUST mesh_err store_kv_database_write(kv_database *base, leveldb_writebatch_t *batch);
 /* Converts a LevelDB error message to an error code and frees the message. Returns MESH_OK for NULL. */
-MESH_MUST mesh_err store_kv_leveldb_error(char *message);
+mesh_err store_kv_leveldb_error(char *message);
 /* Completes or rolls back a database replacement (store_kv_switch) that a crash interrupted; see
  * store/kv/replace/kv_plan.h. Errors: MESH_IO, with the reason in why. */
-MESH_MUST mesh_err store_kv_settle(const char *path, char *why, size_t why_size);
+mesh_err store_kv_settle(const char *path, char *why, size_t why_size);
 /* Marks <path>/incoming as finished. Errors: MESH_IO. */
-MESH_MUST mesh_err store_kv_mark_finished(const char *path);
+mesh_err store_kv_mark_finished(const char *path);
 bool store_kv_is_finished(const char *path);
 void store_kv_path_concat(char out[STORE_KV_PATH], const char *path, const char *suffix); /* out = path + suffix */
 /* Marks kv as failed with err. If kv has already failed, it keeps its first error. */
@@ -214,7 +214,7 @@ mesh_slice store_kv_iter_key_leveldb(const leveldb_iterator_t *it);
 
 /* Starts a thread. On failure, returns false and sets errno. */
 bool store_kv_start_thread(void *arg, void *(*run)(void *), pthread_t *thread);
-MESH_MUST mesh_err store_kv_start_threads(store_kv *kv); /* kv_writer.c */
+mesh_err store_kv_start_threads(store_kv *kv); /* kv_writer.c */
 /* Stops the background threads after they finish their current writes. */
 void store_kv_stop_threads(store_kv *kv);
 void *store_kv_flush_main(void *kv);    /* kv_flush.c */
@@ -244,10 +244,10 @@ uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last); /* approxim
 bool store_kv_compact_wait(store_kv *kv, uint64_t until_us);
 /* Writes LevelDB's memtable to an SSTable, and deletes the replaced files that no iterator pins. Errors: as
  * store_kv_error. */
-MESH_MUST mesh_err store_kv_compact_flush(store_kv *kv);
+mesh_err store_kv_compact_flush(store_kv *kv);
 /* Like store_kv_compact_range, but also rewrites the SSTables that no newer one overlaps. Only a file with a single key
  * may stay as it is. Errors: as store_kv_error. */
-MESH_MUST mesh_err store_kv_compact_rewrite(store_kv *kv, uint32_t first, uint32_t last);
+mesh_err store_kv_compact_rewrite(store_kv *kv, uint32_t first, uint32_t last);
 
 /* ---- kv_flush.c ---- */
 
@@ -259,7 +259,7 @@ uint64_t store_kv_memtable_factor(const kv_database *base, uint64_t stored_bytes
 void store_kv_format_open(kv_database *base, const char *path); /* call before LevelDB opens the directory */
 void store_kv_format_close(const kv_database *base);
 /* Has an empty database write format 2, before it gets the rows of a snapshot. Errors: MESH_IO, MESH_NO_SPACE. */
-MESH_MUST mesh_err store_kv_format_choose(kv_database *base, const char *path);
+mesh_err store_kv_format_choose(kv_database *base, const char *path);
 /* Estimates the memory that open table files of this total size need. */
 uint64_t store_kv_format_memory(const kv_database *base, uint64_t table_bytes);
 /* Runs one step of the conversion if it is due, and returns true if it has. The caller is the compaction thread, and
@@ -275,7 +275,7 @@ uint64_t store_kv_overrides_compacted(void);     /* a counter that grows while a
 
 /* ---- kv_purge.c ---- */
 
-MESH_MUST mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size); /* Errors: as store_kv_open */
+mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size); /* Errors: as store_kv_open */
 /* If the batch deletes message text, marks the affected slots for purging. The updated list of slots is added to the
  * batch, so that it survives a crash. */
 void store_kv_purge_note(store_kv *kv, store_kv_batch *batch);
@@ -304,12 +304,12 @@ void store_kv_view_open_due(store_kv *kv);
 /* Keeps LevelDB from losing the deletion of a key that is split between two files. `before` is the manifest from before
  * the open. Call it right after the open, before any other write. Damaged files are logged, and are no error. Errors:
  * as store_kv_database_write. */
-MESH_MUST mesh_err store_kv_split_keys_repair(kv_database *base, const store_kv_manifest *before, const char *path);
+mesh_err store_kv_split_keys_repair(kv_database *base, const store_kv_manifest *before, const char *path);
 
 /* ---- kv_log_begin.c ---- */
 
 /* Opens the Raft log, if it has been initialized. Errors: as store_kv_open. */
-MESH_MUST mesh_err store_kv_log_open(store_kv *kv, store_kv_log_damage *damage, char *why, size_t why_size);
+mesh_err store_kv_log_open(store_kv *kv, store_kv_log_damage *damage, char *why, size_t why_size);
 /* Adds the row that records the number of the first log file. */
 void store_kv_log_put_file(store_kv_batch *batch, uint64_t number);
 

@@ -51,7 +51,7 @@ typedef struct kv_log_place {
 /* Verifies all existing log files. Opening the database calls this before LevelDB modifies anything. It cannot detect
  * missing files, because the number of the first file is stored in LevelDB, which is not open yet. Errors:
  * MESH_CORRUPT, MESH_IO. On error, the file name is written to `why`. */
-MESH_MUST mesh_err kv_log_check(const char *dir, char *why, size_t why_size);
+mesh_err kv_log_check(const char *dir, char *why, size_t why_size);
 
 /* kv_log_open calls this before it removes an incomplete last frame. The callback must durably record that entries may
  * be missing from the end of the log, because the frame is the only evidence. `reason` contains the file name. If the
@@ -67,8 +67,7 @@ typedef struct kv_log_source {
 } kv_log_source;
 
 /* Loads and verifies the log files. Errors: MESH_CORRUPT, MESH_IO, MESH_NO_SPACE; why contains the file name. */
-MESH_MUST mesh_err kv_log_open(const kv_log_source *source, kv_log **log_p, kv_log_places **places_p, char *why,
-                               size_t why_size);
+mesh_err kv_log_open(const kv_log_source *source, kv_log **log_p, kv_log_places **places_p, char *why, size_t why_size);
 void kv_log_close(kv_log **log_p);
 
 /* ---- writing. Errors: MESH_IO, MESH_NO_SPACE; the log is unusable after an error ---- */
@@ -78,18 +77,18 @@ void kv_log_close(kv_log **log_p);
 MESH_MUST mesh_err kv_log_put(kv_log *log, uint64_t index, mesh_slice bytes, kv_log_place *place);
 MESH_MUST mesh_err kv_log_cut_tail(kv_log *log, uint64_t from); /* removes entries >= from; durable after a sync */
 MESH_MUST mesh_err kv_log_sync(kv_log *log);
-MESH_MUST mesh_err kv_log_next_file(kv_log *log); /* syncs; the next entry starts a new file */
-MESH_MUST mesh_err kv_log_make(kv_log *log);      /* syncs, and creates the first file if the log is empty */
+mesh_err kv_log_next_file(kv_log *log); /* syncs; the next entry starts a new file */
+mesh_err kv_log_make(kv_log *log);      /* syncs, and creates the first file if the log is empty */
 /* Starts a new log in a new, durably created file, and stores its number in *number_p. The next entry may have any
  * index. Earlier files must never be loaded again, so the caller must persist the new first file number. */
-MESH_MUST mesh_err kv_log_restart(kv_log *log, uint64_t *number_p);
+mesh_err kv_log_restart(kv_log *log, uint64_t *number_p);
 /* Deletes the files with numbers below first. */
-MESH_MUST mesh_err kv_log_delete_before(const char *dir, uint64_t first);
+mesh_err kv_log_delete_before(const char *dir, uint64_t first);
 
 /* Removes the very last frame if it is damaged in any way. Salvage calls this on a copy of the database. Any other
  * corruption, such as a bad frame followed by valid ones, is left for kv_log_open to reject. `cut` receives a
  * description of what was removed ("" if nothing), or of the error. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err kv_log_repair(const char *dir, char *cut, size_t cut_size);
+mesh_err kv_log_repair(const char *dir, char *cut, size_t cut_size);
 /* Returns the number of the last file that the writer opened if that file is empty, and otherwise 0. The file has
  * either lost its entries, or the store stopped just before it wrote the first one. */
 uint64_t kv_log_find_emptied(const char *dir);
@@ -110,6 +109,6 @@ void kv_log_places_cut_head(kv_log_places *places, uint64_t first);
 uint64_t kv_log_places_file(const kv_log_places *places, uint64_t index); /* 0 if unknown or not on disk yet */
 /* Appends the entry's payload to out. Errors: MESH_NOT_FOUND; MESH_CORRUPT, which includes disk read errors;
  * MESH_IO. */
-MESH_MUST mesh_err kv_log_places_read(kv_log_places *places, uint64_t index, mesh_buf *out);
+mesh_err kv_log_places_read(kv_log_places *places, uint64_t index, mesh_buf *out);
 
 #endif

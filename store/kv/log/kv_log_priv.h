@@ -36,7 +36,6 @@ typedef struct kv_log_end { /* the position at which appending resumes */
 
 /* Loads the Raft log files in source->dir without changing them. The caller frees end->frame, even on error. Errors: as
  * kv_log_open. */
-MESH_MUST mesh_err kv_log_load(const kv_log_source *source, kv_log_places *places, kv_log_end *end, char *why,
-                               size_t why_size);
+mesh_err kv_log_load(const kv_log_source *source, kv_log_places *places, kv_log_end *end, char *why, size_t why_size);
 
 #endif

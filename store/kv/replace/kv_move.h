@@ -20,14 +20,14 @@
 
 kv_moving store_kv_move_state(const char *path);
 /* Moves all files from path to <path>/outgoing. The state becomes KV_LEAVING. */
-MESH_MUST mesh_err store_kv_move_out(const char *path);
+mesh_err store_kv_move_out(const char *path);
 /* Renames the marker file to record that files now move in (KV_ARRIVING) instead of out (KV_LEAVING). Call it after
  * all old files have been moved out. */
-MESH_MUST mesh_err store_kv_move_reverse(const char *path);
+mesh_err store_kv_move_reverse(const char *path);
 /* Moves all files from the subdirectory `from` into `path`, then deletes the marker file that records a move in
  * progress. When it starts a new move, it returns MESH_CORRUPT if `path` already has data files. When it resumes an
  * interrupted move, it skips that check. */
-MESH_MUST mesh_err store_kv_move_in(const char *path, const char *from);
-MESH_MUST mesh_err store_kv_move_stop(const char *path); /* deletes the marker files */
+mesh_err store_kv_move_in(const char *path, const char *from);
+mesh_err store_kv_move_stop(const char *path); /* deletes the marker files */
 
 #endif

@@ -43,7 +43,7 @@ bool store_reactions_clear(store_fsm *fsm, store_message_ref note);
 
 /* Fills in the reactions and reply count as this user sees them, or marks the message as deleted if the user has hidden
  * it. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_reactions_fill(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
-                                        Mesh__Entry *message);
+mesh_err store_reactions_fill(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
+                              Mesh__Entry *message);
 
 #endif

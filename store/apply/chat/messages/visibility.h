@@ -38,7 +38,7 @@ void store_visibility_filter_summary(const store_chat *chat, const store_member 
 
 /* Sets *withdrawn_p if the message has been deleted, or the member has cleared or hidden it. An expired or cold message
  * does not count as withdrawn. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_visibility_is_withdrawn(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
-                                                 const store_member *member, uint64_t seq, bool *withdrawn_p);
+mesh_err store_visibility_is_withdrawn(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
+                                       const store_member *member, uint64_t seq, bool *withdrawn_p);
 
 #endif
