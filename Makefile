@@ -281,8 +281,6 @@ unit simulation random corpus live push http web client sdk phone:
 	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-$@
 	$(RUN) $(TEST_B) $@
 
-story: simulation
-
 fuzz:
 	$(MAKE) -s -j$(JOBS) build-fuzz
 	$(RUN) build/fuzz fuzz
@@ -438,7 +436,7 @@ clean:
 
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
-.PHONY: always all help page unit simulation story random corpus live push http web client sdk phone fuzz chaos upgrade test quick \
+.PHONY: always all help page unit simulation random corpus live push http web client sdk phone fuzz chaos upgrade test quick \
     check check-build check-readme check-ci check-server check-web check-phone check-sdk check-encryption \
     lint lint-flags test-scripts generate docs format install install-command deb dist clean \
     build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk build-crypto \
