@@ -387,7 +387,8 @@ format:
 	git ls-files '*.c' '*.h' '*.java' | xargs clang-format -i
 	scripts/npm-install.sh scripts/lint
 	scripts/lint/node_modules/.bin/biome format --write
-	LINT_FIX=1 LINT_FILES="$$(git diff --name-only --diff-filter=d $(or $(BASE),HEAD))" scripts/lint.sh dart ktlint swift python crypto
+	changed=$$(git -c core.quotePath=false diff --name-only --diff-filter=d $(or $(BASE),HEAD) --) && \
+	    LINT_FIX=1 LINT_FILES="$$changed" scripts/lint.sh dart ktlint swift python crypto
 
 include libparley/lib.mk
 -include tests/fuzz/fuzz.mk tests/bench/bench.mk tests/long.mk

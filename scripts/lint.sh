@@ -10,8 +10,10 @@
 #
 # LINT_JOBS (one per core)    number of cppcheck and clang-tidy processes
 # LINT_FIX                    if set, the steps dart, ktlint, swift, python and crypto format the files
-# LINT_FILES                  the files to check, one per line; by default all that Git tracks. The steps layout, docs
-#                             and tsc compare files with each other, so they run in full if one of theirs is listed.
+# LINT_FILES                  the files and folders to check, one per line or separated by spaces; by default all files
+#                             that Git tracks. A path is absolute or relative to the repository's root. One that does
+#                             not exist, or that Git ignores, is an error. The steps layout, docs and tsc compare files
+#                             with each other, so they run in full if one of theirs is listed.
 #
 # tests/scripts/lint.test.mjs plants bugs to verify that each step covers each folder.
 # shellcheck disable=SC2317 # the step functions are called by name
@@ -21,22 +23,41 @@ cd "$(dirname "$0")/.." || exit 1
 . scripts/toolchains.sh
 jobs=${LINT_JOBS:-$(nproc)}
 tools=scripts/lint/node_modules/.bin
+unset listed # the files to check, unless all are; not exported, because it may be too long for a command's environment
+
+# Prints the files of LINT_FILES by their paths from the root, which is the form that the steps' patterns match.
+resolve_names() {
+    local line name words names=() git=(git --literal-pathspecs -c core.quotePath=false)
+    while IFS= read -r line; do
+        if [ -e "$line" ]; then words=("$line"); else read -ra words <<<"$line"; fi
+        names+=("${words[@]}")
+    done <<<"$LINT_FILES"
+    [ ${#names[@]} -gt 0 ] || return 0
+    for name in "${names[@]}"; do
+        [ -e "$name" ] || {
+            echo "lint.sh: $name does not exist in $PWD" >&2
+            return 1
+        }
+    done
+    "${git[@]}" ls-files --cached --others --exclude-standard --error-unmatch -- "${names[@]}" | sort -u |
+        comm -23 - <("${git[@]}" ls-files --deleted | sort)
+}
 
 # Prints the matching paths among the files to check. Finding none in the whole tree is an error, because the step
 # would pass without checking anything.
 files() { # REGEX
-    grep -E "$1" <<<"${LINT_FILES-$(git ls-files)}" || [[ -v LINT_FILES ]] || {
+    grep -E "$1" <<<"${listed-$(git ls-files)}" || [[ -v listed ]] || {
         echo "lint.sh: \`git ls-files\` lists no file that matches $1; lint needs Git and a clone" >&2
         return 1
     }
 }
 
 is_needed() { # REGEX
-    [[ ! -v LINT_FILES || -n $(files "$1") ]]
+    [[ ! -v listed || -n $(files "$1") ]]
 }
 
 step_clang-format() {
-    files '\.([ch]|java)$' | xargs -r clang-format --dry-run --Werror
+    files '\.([ch]|java)$' | xargs -r -d '\n' clang-format --dry-run --Werror
 }
 
 # Shell scripts are recognized by their extension or by their first line.
@@ -44,7 +65,7 @@ step_shellcheck() {
     {
         files '\.(ba)?sh$' || exit
         files . | xargs -r -d '\n' grep -sHInE '^#!.*[/ ](ba|da)?sh\b' | sed -n 's/^\([^:]*\):1:.*/\1/p' || true
-    } | sort -u | xargs -r shellcheck
+    } | sort -u | xargs -r -d '\n' shellcheck
 }
 
 step_layout() {
@@ -59,7 +80,7 @@ step_docs() {
 step_biome() {
     local paths=() pattern='\.([cm]?js|jsx|ts)$'
     is_needed "$pattern" || return 0
-    [[ ! -v LINT_FILES ]] || mapfile -t paths < <(echo --no-errors-on-unmatched && files "$pattern")
+    [[ ! -v listed ]] || mapfile -t paths < <(echo --no-errors-on-unmatched && files "$pattern")
     scripts/npm-install.sh scripts/lint &&
         "$tools/biome" check --error-on-warnings --max-diagnostics=none --colors=off "${paths[@]}"
 }
@@ -75,7 +96,7 @@ step_dart() {
     [ -z "${LINT_FIX:-}" ] || check=()
     is_needed '\.dart$' || return 0
     has_tool dart dart || return
-    files '\.dart$' | sed '/\.g\.dart$/d' | xargs -r dart --suppress-analytics format "${check[@]}" || return
+    files '\.dart$' | sed '/\.g\.dart$/d' | xargs -r -d '\n' dart --suppress-analytics format "${check[@]}" || return
     [ -n "${LINT_FIX:-}" ] || (
         for package in sdk/dart sdk/dart_encryption; do
             dart --suppress-analytics pub get --offline -C "$package" >/dev/null || exit
@@ -96,7 +117,7 @@ step_swift() {
     local mode=(lint --strict)
     [ -z "${LINT_FIX:-}" ] || mode=(--in-place)
     files '\.swift$' | sed '/\.g\.swift$/d' |
-        xargs -r scripts/swift.sh format "${mode[@]}" --configuration sdk/swift/.swift-format
+        xargs -r -d '\n' scripts/swift.sh format "${mode[@]}" --configuration sdk/swift/.swift-format
 }
 
 step_python() (
@@ -167,7 +188,7 @@ clang_tidy() { # OPTION…
     local flags
     flags=$(make -s --no-print-directory B=build/lint lint-flags) || return
     # shellcheck disable=SC2016 # the inner shell expands these
-    FLAGS=$flags xargs -r -P "$jobs" -n 16 bash -c 'clang-tidy --quiet "$@" -- $FLAGS -fno-caret-diagnostics' bash "$@"
+    FLAGS=$flags xargs -r -d '\n' -P "$jobs" -n 16 bash -c 'clang-tidy --quiet "$@" -- $FLAGS -fno-caret-diagnostics' bash "$@"
 }
 
 # Runs the checks in .clang-tidy, which include clang's compiler warnings.
@@ -185,11 +206,16 @@ step_clang-analyzer() {
 
 run_step() { # STEP
     if [[ $1 == recent:* ]]; then
-        local +x LINT_FILES # the list may be too long for the environment of a command
-        LINT_FILES=$(scripts/recent-files.sh) || return
+        local listed
+        listed=$(scripts/recent-files.sh) || return
     fi
     "step_${1#recent:}"
 }
+
+if [[ -v LINT_FILES ]] && ! listed=$(resolve_names); then
+    echo "lint.sh: LINT_FILES must name files or folders of this repository that Git does not ignore" >&2
+    exit 2
+fi
 
 steps=(clang-format shellcheck layout docs biome tsc)
 case "${1:-}" in

@@ -62,7 +62,7 @@ echo "quick: files that differ from $base: $(wc -l <<<"$changed")"
 existing=()
 declare -A folders=() related=() selected=() omitted=()
 while IFS= read -r file; do
-    [ ! -f "$file" ] || existing+=("$file")
+    [ ! -f "$file" ] || git check-ignore -q -- "$file" || existing+=("$file")
     case "$file" in
     tests/unit/*/test_*.c | tests/simulation/test_*.c) [ ! -f "$file" ] || selected[$file]=1 ;;
     *.test.mjs) [ ! -f "$file" ] || omitted[$file]=1 ;;

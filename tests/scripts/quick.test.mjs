@@ -112,7 +112,7 @@ test('make quick covers committed, uncommitted and untracked changes, but not la
   repository.append('edge/new.c');
   const { status, output, ran, linted } = repository.run('quick');
   assert.deepEqual([status, ran], [0, ['test_codec', 'test_edits', 'test_kv']]);
-  assert.equal(linted, 'edge/codec.c store/kv/kv.c edge/new.c');
+  assert.equal(linted, 'edge/codec.c edge/new.c store/kv/kv.c');
   assert.ok(output.includes(`clang-tidy --quiet ${linted} --`), output);
   assert.equal(readFileSync(join(repository.dir, 'build/cppcheck.files'), 'utf8'), `${linted.replaceAll(' ', '\n')}\n`);
   assert.doesNotMatch(output, /^shellcheck/m);
@@ -136,6 +136,14 @@ test('make quick runs a changed slow test, and the tests for a deleted source fi
   repository.git('rm', 'edge/codec.c', 'tests/unit/mesh/test_ring.c');
   const { status, ran, linted } = repository.run('quick');
   assert.deepEqual([status, ran, linted], [0, ['test_codec', 'test_slow'], 'tests/unit/store/test_slow.c']);
+});
+
+test('make quick does not lint a file that Git has begun to ignore', () => {
+  const repository = new Repository();
+  repository.git('rm', '--cached', 'edge/codec.c');
+  repository.append('.gitignore', 'codec.c\n');
+  const { status, linted } = repository.run('quick');
+  assert.deepEqual([status, linted], [0, undefined]);
 });
 
 test('make quick runs the simulations that relate to a changed server source, and names the slow ones', () => {

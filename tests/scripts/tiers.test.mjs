@@ -1,4 +1,4 @@
-// Tests the lists of the tiers, the selection of recent files, and how `make check-long` resumes.
+// Tests the lists of the tiers, which files CI and lint select, and how `make check-long` resumes.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
@@ -110,6 +110,43 @@ test('recently changed files are linted', () => {
   repository.append('build/bin/clang-format', '#!/bin/sh\necho "$*"\n');
   const lint = repository.run('scripts/lint.sh', 'recent:clang-format');
   assert.equal(lint.lines[0], '--dry-run --Werror edited.c header.c header.h');
+});
+
+/** Returns the exit status, and the files that the step would check or the error messages. */
+function lintFiles(repository, names) {
+  rmSync(repository.path('build/bin'), { recursive: true, force: true });
+  repository.append('build/bin/clang-format', '#!/bin/sh\nshift 2\nprintf "%s\\n" "$@"\n');
+  const { status, lines } = repository.run('env', `LINT_FILES=${names}`, 'scripts/lint.sh', 'clang-format');
+  return [status, lines.filter((line) => !/^( {2}clang-format|lint): /.test(line))];
+}
+
+test('LINT_FILES accepts folders, untracked files, and each form of a path', () => {
+  const repository = new Repository('a.c', 'b.c', 'two words.c', 'é.c', 'mesh/c.c', 'mesh/gone.c');
+  repository.append('mesh/new.c');
+  rmSync(repository.path('mesh/gone.c'));
+  const cases = [
+    ['', []],
+    ['a.c\n\nb.c\n', ['a.c', 'b.c']],
+    ['a.c b.c README.md', ['a.c', 'b.c']],
+    ['two words.c', ['two words.c']],
+    ['é.c', ['é.c']],
+    ['mesh/new.c', ['mesh/new.c']],
+    ['mesh/', ['mesh/c.c', 'mesh/new.c']],
+    [`./a.c mesh/../a.c ${repository.path('mesh/c.c')}`, ['a.c', 'mesh/c.c']],
+  ];
+  repository.append('README.md');
+  for (const [names, files] of cases) assert.deepEqual(lintFiles(repository, names), [0, files], names);
+});
+
+test('LINT_FILES fails on a name that it cannot use, and checks nothing', () => {
+  const repository = new Repository('a.c', 'gone.c');
+  repository.append('build/ignored.c');
+  mkdirSync(repository.path('empty'));
+  rmSync(repository.path('gone.c'));
+  for (const name of ['tpyo.c', 'gone.c', '*.c', 'a.c,a.c', 'build/ignored.c', 'empty', tempDir('outside')]) {
+    const [status, lines] = lintFiles(repository, `a.c\n${name}`);
+    assert.deepEqual([status, lines[0].includes(name), lines.includes('a.c')], [2, true, false], lines.join('\n'));
+  }
 });
 
 test('a commit that changes only the includes of a file does not make it recent', () => {
