@@ -1,10 +1,12 @@
 // Checks the Markdown pages: line lengths, links, the index, and the names of tests, files, limits and settings.
 // Also checks that files named in comments exist, and that every error, log event and metric is documented.
 // Prints one line per problem, and exits with status 1 if there are any.
+//
+// usage: lint-docs.mjs [--release]    without --release, a manual that exceeds its word budget is only a warning
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
-import { budgetProblems } from './docs/budgets.mjs';
+import { exceededBudgets } from './docs/budgets.mjs';
 import { generateReferences } from './generate/references.mjs';
 
 const LINE_MAX = 120;
@@ -79,7 +81,10 @@ for (const page of docs) {
 
 // ---- word budgets ----
 
-problems.push(...budgetProblems(pages.map((page) => [page, read(page)])));
+const { readme, manual } = exceededBudgets(pages.map((page) => [page, read(page)]));
+if (readme) problems.push(readme);
+if (manual && process.argv.includes('--release')) problems.push(manual);
+else if (manual) console.error(`warning: ${manual} before the next release`);
 
 // ---- test names ----
 

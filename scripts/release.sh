@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds every artifact of the current commit in build/artifacts, with their checksums in SHA256SUMS. Publishes nothing.
 # It needs the tools of `scripts/deps.sh long`. If a part fails, the artifacts of the earlier parts keep their checksums.
+# Without arguments, it first checks the docs, and fails if the manual exceeds its word budget.
 #
 # usage: release.sh [PART…]
 # parts: source archive deb javascript dart kotlin python chart library-sources (default: all of these)
@@ -103,7 +104,10 @@ part_chart() {
     helm package --destination "$out" packaging/helm
 }
 
-[ $# -gt 0 ] || set -- source archive deb javascript dart kotlin python chart library-sources
+if [ $# -eq 0 ]; then
+    node scripts/lint-docs.mjs --release
+    set -- source archive deb javascript dart kotlin python chart library-sources
+fi
 for part in "$@"; do
     declare -F -- "part_$part" >/dev/null || die "$(sed -n '/^# usage:/,/^[^#]/s/^# //p' scripts/release.sh)"
 done

@@ -1,32 +1,22 @@
-// Tests the word budgets of the docs' linter.
+// Tests how the word budgets count. lint.test.mjs tests when an exceeded budget fails.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BUDGETS, budgetProblems } from '../../scripts/docs/budgets.mjs';
+import { exceededBudgets, MANUAL_WORDS, README_WORDS } from '../../scripts/docs/budgets.mjs';
 
-/** Returns the sections that are over budget, given the number of words in each page. */
+/** Returns the names of the exceeded budgets, given the number of words in each page. */
 function exceeded(counts) {
-  const pages = Object.entries(counts).map(([path, words]) => [path, 'word \n'.repeat(words)]);
-  return budgetProblems(pages).map((problem) => problem.split(':')[0]);
+  const pages = Object.entries(counts).map(([path, words]) => [path, 'word \n'.repeat(words).trim()]);
+  return Object.entries(exceededBudgets(pages)).flatMap(([name, message]) => (message ? name : []));
 }
 
-test('the pages of a section share its budget', () => {
-  const full = { 'docs/a': BUDGETS.docs, 'docs/guides/a': BUDGETS['docs/guides'] };
+test('the pages of all folders of the manual share one budget', () => {
+  const full = { 'docs/a': 1, 'docs/guides/a': MANUAL_WORDS - 1 };
   assert.deepEqual(exceeded(full), []);
-  assert.deepEqual(exceeded({ ...full, 'docs/guides/b': 1 }), ['docs/guides']);
+  assert.deepEqual(exceeded({ ...full, 'docs/tutorials/a': 1 }), ['manual']);
 });
 
-test('only the newest release counts in the changelog', () => {
-  const long = 'word '.repeat(BUDGETS['CHANGELOG.md']);
-  const problems = (newest, older) => budgetProblems([['CHANGELOG.md', `# Log\n## 2\n${newest}\n## 1\n${older}`]]);
-  assert.equal(problems('short', long).length, 0);
-  assert.equal(problems(`### Part\n${long}`, 'short').length, 1);
-});
-
-test('of the READMEs outside the manual, only the top-level one has a budget', () => {
-  const words = BUDGETS['README.md'] + 1;
-  assert.deepEqual(exceeded({ 'README.md': words, 'sdk/README': words }), ['README.md']);
-});
-
-test('a new folder of the manual needs a budget', () => {
-  assert.deepEqual(exceeded({ 'docs/tutorials/a': 1 }), ['docs/tutorials']);
+test('of the pages outside the manual, only the top-level README has a budget', () => {
+  const long = MANUAL_WORDS + 1;
+  assert.deepEqual(exceeded({ 'README.md': README_WORDS, 'CHANGELOG.md': long, 'sdk/README.md': long }), []);
+  assert.deepEqual(exceeded({ 'README.md': README_WORDS + 1 }), ['readme']);
 });

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { MANUAL_WORDS } from '../../scripts/docs/budgets.mjs';
 import { sized } from '../lib/size.mjs';
 
 const isFull = sized(false, true);
@@ -247,7 +248,7 @@ const checks = [
     step: 'docs',
   },
   {
-    name: 'the docs check of word budgets',
+    name: "the docs check of the README's length",
     targets: ['README.md'],
     bug: () => 'planted\n'.repeat(600),
     report: '^FILE: has \\d+ words',
@@ -331,6 +332,17 @@ for (const { name, targets, reportedAs = (file) => file, report, step } of check
     assert.equal(status, 1);
   });
 }
+
+test('a manual that exceeds its word budget is a warning in lint, and stops a release', (t) => {
+  const page = 'docs/features.md';
+  t.after(() => cpSync(join(root, page), join(copy, page)));
+  appendFileSync(join(copy, page), 'planted\n'.repeat(MANUAL_WORDS));
+  const { output } = lint(['docs'], [page]);
+  assert.deepEqual(output.match(/^.*(?=docs\/: has \d+ words)/gm), ['warning: ']);
+  const release = run('scripts/release.sh', []);
+  assert.match(release.stderr, /^docs\/: has \d+ words/m);
+  assert.deepEqual([release.status, release.stdout], [1, '']);
+});
 
 test('a step that finds no files fails', () => {
   const steps = [
