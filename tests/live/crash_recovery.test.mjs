@@ -1,13 +1,13 @@
 // Repeatedly sends SIGKILL to random nodes under load. No acknowledged message may be lost, duplicated or reordered,
-// and clients must recover on their own. SEED repeats the choice of nodes, but not the timing. SURVIVES_SECONDS sets
-// the duration.
+// and clients must recover on their own. CHAOS_SEED repeats the choice of nodes, but not the timing. SURVIVES_SECONDS
+// sets the duration.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Cluster, now, sleep } from '../lib/cluster.mjs';
 import { Load, random } from '../lib/load.mjs';
 import { sized } from '../lib/size.mjs';
 
-const seed = Number(process.env.SEED ?? Date.now() % 1000000);
+const seed = Number(process.env.CHAOS_SEED || Date.now() % 1000000);
 const seconds = Number(process.env.SURVIVES_SECONDS ?? sized(20, 60));
 const PAUSE_MAX_MS = 30000; // latency limit, allowing for sanitizers and a busy machine
 let cluster, load;
@@ -30,7 +30,7 @@ function report(kills) {
   return Math.max(...rows.map((r) => Math.max(r.acked, r.delivered)));
 }
 
-test(`no message is lost, duplicated or reordered in ${seconds} s of random crashes (SEED=${seed})`, async () => {
+test(`no message is lost, duplicated or reordered in ${seconds} s of random crashes (CHAOS_SEED=${seed})`, async () => {
   const choose = random(seed);
   cluster = await Cluster.up();
   load = await Load.start(cluster, { users: 6, devices: [2, 2], seed });
@@ -51,7 +51,7 @@ test(`no message is lost, duplicated or reordered in ${seconds} s of random cras
     kills.push(kill);
   }
   await load.settle();
-  console.log(`# SEED=${seed}: ${kills.length} kills: ${kills.map((k) => k.name).join(' ')}`);
+  console.log(`# CHAOS_SEED=${seed}: ${kills.length} kills: ${kills.map((k) => k.name).join(' ')}`);
   const messages = await load.check();
   console.log(
     `# ${load.recorder.acks} acks, ${messages} messages, ${load.clients.reduce((n, c) => n + c.seen.connects, 0)} connections of ${load.clients.length} devices`,
