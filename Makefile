@@ -317,12 +317,13 @@ check: check-build
 check-build:
 	+$(TEST_MAKE) all build-live build-unit build-simulation build-random build-corpus build-push build-web build-bench
 
-# What CI runs after check-readme. The encryption library takes minutes to build, so its tests are all optional.
-check-ci: export OPTIONAL_SETUP := scripts/crypto.sh build
+# What CI runs after check-readme. The encryption library takes minutes to build, and only slow files of tests/sdk use it.
+# The stages in the background use the time in which the Node tests wait.
 check-ci:
-	+$(TEST_MAKE) $(DRIVERS) all build-live build-simulation build-random build-corpus build-push build-bench build-phone
+	+$(TEST_MAKE) $(if $(filter tests/sdk/%,$(shell node scripts/tiers.mjs chosen)),build-crypto) $(DRIVERS) \
+	    build-phone build-live build-simulation build-random build-corpus build-push build-bench
 	LINT_STEPS='dart ktlint swift python recent:crypto $(if $(CHECK_LINT),tsc tsc-phone recent:cppcheck recent:clang-tidy)' \
-	    $(RUN) $(TEST_B) lint background:simulation phone gate random corpus optional
+	    $(RUN) $(TEST_B) lint background:simulation background:corpus background:random chosen+phone+gate
 
 check-server: check-build
 	LINT_STEPS='clang-format shellcheck layout docs cppcheck clang-tidy' \

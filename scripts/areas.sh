@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
 # Reads paths from standard input, and prints the areas of check.sh that cover them.
+#
+# usage: areas.sh [--each]    --each prints one line for each path, with all its areas
 set -euo pipefail
 
 areas() { # FILE
-    [[ $1 != *crypt* || $1 == *.md ]] || echo encryption
+    [[ $1 != *crypt* || $1 == *.md ]] || printf 'encryption '
     case "$1" in
-    *.md | sdk/crypto/* | tests/sdk/crypto/*) ;;
+    *.md | sdk/crypto/* | tests/sdk/crypto/*) echo ;;
     sdk/dart* | tests/sdk/flutter/* | tests/flutter/* | examples/flutter/*) echo dart ;;
     sdk/kotlin* | examples/android/*) echo kotlin ;;
     sdk/swift* | tests/sdk/apple/* | examples/ios/* | Package.swift) echo swift ;;
@@ -20,6 +22,14 @@ areas() { # FILE
     esac
 }
 
-while IFS= read -r file; do
-    [ -z "$file" ] || areas "$file"
-done | tr ' ' '\n' | sort -u
+areas_of_each() {
+    while IFS= read -r file; do
+        [ -z "$file" ] || areas "$file"
+    done
+}
+
+if [ "$*" = --each ]; then
+    areas_of_each
+else
+    areas_of_each | xargs -r printf '%s\n' | sort -u
+fi

@@ -4,9 +4,9 @@
 # time to BUILD_DIR/log/times.tsv.
 #
 # usage: run-tests.sh BUILD_DIR STAGE…
-# stages: lint unit simulation random corpus crypto fuzz valgrind files optional, and the selections of tiers.mjs
+# stages: lint unit simulation random corpus crypto fuzz valgrind files, and the selections of tiers.mjs
 #         A selection of Node files is a folder such as `live`, a tier, an area or a long check.
-#         `optional` waits for the background stages, and then starts the files of that tier for OPTIONAL_SECONDS.
+#         `A+B` runs two selections as one stage, so that the files of B need not wait for the last one of A.
 #         `crypto` runs the JavaScript SDK's encryption tests with native devices, and with mixed ones.
 #         `lint` runs in the background during the stages that follow it. So does `background:STAGE`, which suits only
 #         tests that do not depend on real time.
@@ -21,8 +21,6 @@
 # SDKS (all)            the SDKs that the sdk stages test besides JavaScript; may be empty
 # CRYPTO_FILES (all)    paths of the Node files for the `crypto` stage
 # CRYPTO_DEVICES        the values of DEVICES for that stage
-# OPTIONAL_SECONDS      how long the stage `optional` starts files after its setup; 900 by default, and 0 skips both
-# OPTIONAL_SETUP        a command that builds what only that stage needs
 # LEFT_OUT              text for the summary about what this run omits
 # LINT_STEPS            arguments of lint.sh
 # BACKGROUND_NICE       nice value of the background stages; without it, they run only while a core is idle
@@ -48,8 +46,8 @@ TEST_JOBS=${TEST_JOBS:-3}
 NODE_JOBS=${NODE_JOBS:-5}
 TEST_NAME=${TEST_NAME:-}
 export SDKS=${SDKS-dart kotlin swift python crypto}
-LEFT_OUT=${LEFT_OUT:-} OPTIONAL_SECONDS=${OPTIONAL_SECONDS:-900}
-export -n LEFT_OUT OPTIONAL_SECONDS # nested runs must not inherit them
+LEFT_OUT=${LEFT_OUT:-}
+export -n LEFT_OUT # nested runs must not inherit it
 FILE_SECONDS=${FILE_SECONDS:-480}
 KILL_SECONDS=${KILL_SECONDS:-10}
 # The default quarantine of 256 MB makes each process spend much of its time on page faults.
@@ -65,7 +63,7 @@ export PARLEY
 new_session=(setsid)
 [ -z "${IN_BACKGROUND:-}" ] || new_session=()
 
-passed=0 failed=0 skipped=() failures=() unstarted=()
+passed=0 failed=0 skipped=() failures=()
 declare -A running=() # "HANDLER NAME START_TIME TIME_LIMIT" by process ID
 background=0          # number of background jobs, which do not count against the job limits
 
@@ -267,36 +265,26 @@ start_node_file() { # FILE [DEVICES]
         ${TEST_NAME:+"--test-name-pattern=$TEST_NAME"} "$1"
 }
 
-is_past() { # DEADLINE: it may be empty
-    [ -n "$1" ] && ((EPOCHSECONDS >= $1))
-}
-
-run_selection() { # NAME [SECONDS]
-    local files
-    files=$(node scripts/tiers.mjs "$1") || {
+run_selection() { # NAME[+NAME…]
+    local files names
+    IFS=+ read -ra names <<<"$1"
+    files=$(node scripts/tiers.mjs "${names[@]}") || {
         echo "run-tests.sh: unknown stage: $1" >&2
         exit 2
     }
     # shellcheck disable=SC2086 # the paths have no spaces
-    run_node_files "${2:-}" $files
+    run_node_files $files
 }
 
-run_node_files() { # SECONDS FILE…: starts files only for that long, unless SECONDS is empty
-    local seconds=$1 deadline file folders
-    shift
+run_node_files() { # FILE…
+    local file folders
     [ $# -gt 0 ] || return 0
     mapfile -t folders < <(printf '%s\n' "$@" | sed -E 'h; s|/[^/]*$||p; g; s|^([^/]*/[^/]*).*|\1|' | sort -u)
     scripts/npm-install.sh web tests/http "${folders[@]}" # tests/lib uses the packages of tests/http
     rm -rf "$logs/traffic"
     mkdir "$logs/traffic"
-    deadline=${seconds:+$((EPOCHSECONDS + seconds))}
     for file in "$@"; do
-        wait_for_jobs $((NODE_JOBS - 1))
-        if is_past "$deadline"; then
-            unstarted+=("${file#tests/}")
-        else
-            start_node_file "$file"
-        fi
+        start_node_file "$file"
     done
     wait_for_jobs 0
     if [ -n "$(ls "$logs/traffic")" ]; then
@@ -338,7 +326,7 @@ run_files() {
         fi
     done
     wait_for_jobs 0
-    run_node_files '' "${node[@]}"
+    run_node_files "${node[@]}"
 }
 
 run_random() { # two processes with different seeds; the second one also deletes old messages and users (--keep)
@@ -376,16 +364,6 @@ for stage in "$@"; do
     files) run_files ;;
     random) run_random ;;
     crypto) run_crypto ;;
-    optional)
-        wait_for_background # at their low priority, they would otherwise end long after the deadline
-        if [ -n "${OPTIONAL_SETUP:-}" ] && ((OPTIONAL_SECONDS > 0)); then
-            sh -c "$OPTIONAL_SETUP" >"$(log_of optional-setup)" 2>&1 || {
-                record_failure optional-setup 0 1
-                continue
-            }
-        fi
-        run_selection optional "$OPTIONAL_SECONDS"
-        ;;
     corpus) # replays the corpus of each fuzz target without fuzzing
         for t in tests/fuzz/fuzz_*.c; do
             t=${t##*/fuzz_}
@@ -408,7 +386,6 @@ print_costs
 echo "total: $SECONDS s"
 
 [ ${#skipped[@]} -eq 0 ] || printf 'skipped: %s\n' "${skipped[@]}"
-[ ${#unstarted[@]} -eq 0 ] || echo "left out for lack of time: make test T='${unstarted[*]}'"
 [ -z "$LEFT_OUT" ] || echo "$LEFT_OUT"
 [ ${#failures[@]} -eq 0 ] || printf 'failed: %s\n' "${failures[@]}"
 [[ -z $TEST_NAME || $((passed + failed + ${#skipped[@]})) -gt 0 ]] || echo "no test name matches \"$TEST_NAME\""

@@ -1,14 +1,14 @@
 #!/usr/bin/env node
 // Defines which Node test files each tier, area and long check runs. docs/internals/testing.md describes them.
 //
-// usage: tiers.mjs NAME…     prints the files of these selections, in the order in which they should start
-//        tiers.mjs --check   fails if a test file belongs to no tier, or a list names a file that does not exist
+// usage: tiers.mjs NAME…          prints the files of these selections, in the order in which they should start
+//        tiers.mjs --check        fails if a test file belongs to no tier, or a list names a file that does not exist
+//        tiers.mjs --costs FILE   prints what each tier cost in a run of CI, from its times.tsv
 //
 // SDKS (all)   the SDKs to test besides JavaScript; may be empty
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
@@ -50,12 +50,12 @@ const slowFirst = (names) => [...SLOW.filter((name) => names.includes(name)), ..
 // These need the packages of examples/phone, and Node 26 or later to bundle it, so they are not part of `all`.
 const PHONE = inFolders('phone');
 
-// CI runs these in this order, and the last one for a limited time.
+// CI runs all files of these tiers, except that it chooses among the slow ones.
 const TIERS = {
   readme: README,
   phone: PHONE,
   gate: without(REGULAR, ...README, ...SLOW),
-  optional: SLOW,
+  slow: SLOW,
 };
 
 // SDKS narrows the folder `sdk` to one SDK, and to JavaScript for `web`.
@@ -121,35 +121,109 @@ function filesOfArea(area) {
   return SELECTIONS[`area-${area}`].filter((name) => area !== 'web' || suitsSdks(name, []));
 }
 
-const NOT_SOURCE = /^(docs|\.ci)\/|(^|\/)[Tt]ests?\/|-tests\.txt$/;
+// ---- CI's choice of slow files: it depends only on the commit ----
 
-/** Returns the test files of the areas whose source the last commits have changed. @param {number} commits */
-function filesOfChangedAreas(commits) {
-  const changed = execFileSync('scripts/recent-files.sh', [String(commits)], { encoding: 'utf8' }).split('\n');
-  const input = `${changed.filter((path) => !NOT_SOURCE.test(path)).join('\n')}\n`;
-  const areas = execFileSync('scripts/areas.sh', { input, encoding: 'utf8' }).split('\n');
-  return areas.filter(Boolean).flatMap(filesOfArea);
+const SLOW_FILES = 6; // how many CI runs
+const SDK_WEIGHT = 3; // a file of tests/sdk counts as this many, because it compiles programs or the encryption library
+const WINDOWS = [20, 100]; // the commits of a small and of a large submission
+const NARROW_MAX = 15; // a path that relates to more files than this says little about any of them
+
+/** @param {string} program @param {string[]} args @param {string} [input] */
+const outputOf = (program, args, input) => execFileSync(program, args, { input, encoding: 'utf8', maxBuffer: 2 ** 26 });
+
+/** Returns the paths that the last commits have changed, newest first. @param {number} count */
+function changedPaths(count) {
+  const commits = outputOf('git', ['rev-list', `--max-count=${count}`, 'HEAD']);
+  const paths = outputOf('git', ['diff-tree', '--stdin', '--no-commit-id', '--name-only', '-r', '-z'], commits);
+  return [...new Set(paths.split('\0'))].filter(Boolean);
+}
+
+/** Returns the paths that a test file imports or cites. @param {string} name */
+function citedPaths(name) {
+  const paths = readFileSync(pathOf(name), 'utf8').match(/[\w.-]+(\/[\w.-]*\w)+/g) ?? [];
+  return paths.map((path) => (path.startsWith('.') ? join(dirname(pathOf(name)), path) : path));
+}
+
+/** Returns the words of a path, without a plural's s. @param {string} path */
+const wordsOf = (path) => (path.match(/[A-Z]?[a-z]+/g) ?? []).map((word) => word.toLowerCase().replace(/s$/, ''));
+
+/**
+ * Returns three groups of slow files for each path: those that cite it or its folder, those of its areas, and those of
+ * its areas whose name shares a word with it. A test or a page is no source of an area, and has only the first group.
+ * @param {string[]} paths
+ */
+function relatedGroups(paths) {
+  const cited = new Map(SLOW.map((name) => [name, citedPaths(name)]));
+  const areas = outputOf('scripts/areas.sh', ['--each'], `${paths.join('\n')}\n`).split('\n');
+  return paths.flatMap((path, i) => {
+    const citing = SLOW.filter((name) => cited.get(name)?.some((each) => `${path}/`.startsWith(`${each}/`)));
+    if (/^(tests|docs|\.\w+)\/|-tests\.txt$/.test(path)) return [citing];
+    const files = new Set(areas[i].split(' ').filter(Boolean).flatMap(filesOfArea));
+    const inAreas = SLOW.filter((name) => files.has(name));
+    const words = wordsOf(path.replace(/\.\w+$/, ''));
+    const namesakes = inAreas.filter((name) => wordsOf(name.replace(/^\w+/, '')).some((word) => words.includes(word)));
+    return [citing, namesakes, inAreas];
+  });
 }
 
 /**
- * Puts the areas of the latest changes first. Each commit shuffles the files of equal rank differently, so that
- * successive runs reach different ones.
- * @param {string[]} names
+ * Orders the slow files by their relation to the changed paths. Each window gives its changed slow files, and then its
+ * narrow groups. The broad groups follow. Among groups, the smaller comes first, and then that of the newer change.
+ * Returns no unrelated file.
  */
-function changedAreasFirst(names) {
-  const ranks = [filesOfChangedAreas(20), filesOfChangedAreas(100), names];
-  const commit = execFileSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' });
-  const hashOf = (/** @type {string} */ name) => createHash('sha256').update(`${commit}${name}`).digest('hex');
-  const shuffled = [...names].sort((a, b) => (hashOf(a) < hashOf(b) ? -1 : 1));
-  return [...new Set(ranks.flatMap((files) => shuffled.filter((name) => files.includes(name))))];
+function rankSlowFiles() {
+  const windows = WINDOWS.map(changedPaths).map((paths) => ({
+    changed: paths.flatMap((path) => SLOW.filter((name) => pathOf(name) === path)),
+    groups: relatedGroups(paths).sort((a, b) => a.length - b.length),
+  }));
+  const close = windows.flatMap(({ changed, groups }) => [changed, ...groups.filter((g) => g.length <= NARROW_MAX)]);
+  return [...new Set([...close, ...windows.flatMap(({ groups }) => groups)].flat())];
 }
+
+function chooseSlowFiles() {
+  let room = SLOW_FILES;
+  return rankSlowFiles().filter((name) => {
+    const weight = name.startsWith('sdk/') ? SDK_WEIGHT : 1;
+    if (weight > room) return false;
+    room -= weight;
+    return true;
+  });
+}
+
+/** These selections read Git's history. @type {Record<string, () => string[]>} */
+const CHOICES = {
+  chosen: chooseSlowFiles,
+  'not-chosen': () => without(SLOW, ...chooseSlowFiles()),
+};
 
 /** @param {string[]} selections @returns {string[]} */
 function select(selections) {
   const sdks = process.env.SDKS?.split(' ').filter(Boolean) ?? NATIVE_SDKS;
-  const names = [...new Set(selections.flatMap((key) => SELECTIONS[key]))].filter((name) => suitsSdks(name, sdks));
-  return (selections.includes('optional') ? changedAreasFirst(names) : slowFirst(names)).map(pathOf);
+  const names = [...new Set(selections.flatMap((key) => SELECTIONS[key] ?? CHOICES[key]()))];
+  return slowFirst(names.filter((name) => suitsSdks(name, sdks))).map(pathOf);
 }
+
+// ---- costs ----
+
+const GATE_CPU_SECONDS = 15; // a file that needs more belongs in the list of slow files
+
+/** @param {string} path A times.tsv. Of a file that ran several times, the last row counts. */
+function printCosts(path) {
+  const rows = readFileSync(path, 'utf8').split('\n');
+  const times = new Map(rows.map((row) => row.split('\t')).map(([s, user, sys, file]) => [file, [+s, +user + +sys]]));
+  /** @param {string[]} names @param {number} column */
+  const sum = (names, column) => names.reduce((total, name) => total + (times.get(pathOf(name))?.[column] ?? 0), 0);
+  /** @param {string} label @param {string[]} names */
+  const print = (label, names) =>
+    console.log(`${label}: ${Math.round(sum(names, 0))} s elapsed, ${Math.round(sum(names, 1))} s of CPU`);
+  for (const [tier, names] of Object.entries(TIERS)) {
+    const ran = names.filter((name) => times.has(pathOf(name))).sort((a, b) => sum([b], 1) - sum([a], 1));
+    print(`${tier}, ${ran.length} files`, ran);
+    for (const name of ran) if (tier === 'slow' || sum([name], 1) > GATE_CPU_SECONDS) print(`  ${name}`, [name]);
+  }
+}
+
+// ---- checks of the lists ----
 
 // Where the Makefile and pytest look for their tests.
 const OTHER_TESTS = /^(tests\/unit\/.*|tests\/simulation\/[^/]*)\.c$|^sdk\/python\/tests\/.*\.py$/;
@@ -157,8 +231,7 @@ const OTHER_TESTS = /^(tests\/unit\/.*|tests\/simulation\/[^/]*)\.c$|^sdk\/pytho
 /** Returns the paths of test files that nothing runs. */
 function orphans() {
   const run = [...Object.values(TIERS), ...Object.values(LONG)].flat().map(pathOf);
-  const options = ['--cached', '--others', '--exclude-standard'];
-  return execFileSync('git', ['ls-files', ...options], { encoding: 'utf8', maxBuffer: 2 ** 26 })
+  return outputOf('git', ['ls-files', '--cached', '--others', '--exclude-standard'])
     .split('\n')
     .filter((path) => /\.test\.[cm]?[jt]sx?$|(^|\/)test_[^/]*\.(c|py)$/.test(path) && existsSync(path))
     .filter((path) => !run.includes(path) && !OTHER_TESTS.test(path) && path !== 'tests/fixtures/test_main.c');
@@ -179,14 +252,17 @@ function problems() {
   ];
 }
 
-const words = process.argv.slice(2);
-if (words.join() === '--check') {
+const NAMES = Object.keys({ ...SELECTIONS, ...CHOICES });
+const args = process.argv.slice(2);
+if (args.join() === '--check') {
   const found = problems();
   for (const problem of found) console.error(`tiers: ${problem}`);
   process.exitCode = found.length > 0 ? 1 : 0;
-} else if (words.length > 0 && words.every((word) => Object.hasOwn(SELECTIONS, word))) {
-  for (const path of select(words)) console.log(path);
+} else if (args.length === 2 && args[0] === '--costs') {
+  printCosts(args[1]);
+} else if (args.length > 0 && args.every((name) => NAMES.includes(name))) {
+  for (const path of select(args)) console.log(path);
 } else {
-  console.error(`usage: scripts/tiers.mjs --check | NAME…\nnames: ${Object.keys(SELECTIONS).join(' ')}`);
+  console.error(`usage: scripts/tiers.mjs --check | --costs FILE | NAME…\nnames: ${NAMES.join(' ')}`);
   process.exitCode = 2;
 }

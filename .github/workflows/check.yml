@@ -32,6 +32,7 @@ jobs:
       # .ci/run explains these values.
       WERROR: 1
       RANDOM_FIRST: 1
+      RANDOM_SEEDS: 60
       CHAOS_SEED: 1
       NODE_JOBS: 3
       FILE_SECONDS: 1200

@@ -1,7 +1,7 @@
 // Tests scripts/run-tests.sh in a temporary tree, with fake tests that fail on their first runs and then pass.
 import assert from 'node:assert/strict';
 import { execSync, spawnSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -17,7 +17,6 @@ class Tree {
       'scripts/run-tests.sh',
       'scripts/tiers.mjs',
       'scripts/areas.sh',
-      'scripts/recent-files.sh',
       'scripts/toolchains.sh',
       'scripts/npm-install.sh',
       'tests/lib/progress.cjs',
@@ -203,45 +202,26 @@ test("the README's tier runs only its files, and the last lines say what it left
   assert.ok(stdout.endsWith('left out: the rest\n2 passed, 0 failed\n'), stdout);
 });
 
-test('optional files start only before the deadline, and the summary has the command for the others', (t) => {
+test('joined selections run as one stage, which starts with the slow files that CI has chosen', (t) => {
   const tree = new Tree(t);
-  tree.nodeFile('web', 'fast');
+  tree.env = { NODE_JOBS: '1' };
+  for (const name of ['fast', 'unrelated']) tree.nodeFile('web', name);
+  tree.list('slow', 'web/unrelated', 'web/page');
+  tree.commit();
   tree.nodeFile('web', 'page', 1);
-  tree.list('slow', 'web/page');
   tree.commit();
-  tree.env = { OPTIONAL_SECONDS: '0', OPTIONAL_SETUP: 'touch built' };
-  const late = tree.run('gate', 'optional');
-  assert.deepEqual([late.status, late.summary], [0, '2 passed, 0 failed']);
-  assert.match(late.stdout, /^left out for lack of time: make test T='web\/page.test.mjs'$/m);
-  assert.ok(!existsSync(tree.path('built')));
-  tree.env.OPTIONAL_SECONDS = '900';
-  const early = tree.run('gate', 'optional');
-  assert.deepEqual([early.status, early.summary], [1, '3 passed, 1 failed']);
-  assert.ok(existsSync(tree.path('built')));
-  assert.doesNotMatch(early.stdout, /left out/);
+  const { status, summary, stdout } = tree.run('gate+chosen');
+  assert.deepEqual([status, summary], [1, '3 passed, 1 failed']);
+  assert.match(stdout, /page\.test\.mjs failed[^]*fast\.test\.mjs: 2 passed/);
 });
 
-test('the time for optional files starts after the gate and the setup, and then ends', (t) => {
+test('RANDOM_SEEDS replaces the time limit of the random stage, also in the background', (t) => {
   const tree = new Tree(t);
-  for (const name of ['a', 'b']) {
-    tree.nodeFile('web', name);
-    writeFileSync(tree.path(`tests/web/${name}.test.mjs`), '\nsetTimeout(() => {}, 4000);', { flag: 'a' });
-  }
-  tree.list('slow', 'web/a', 'web/b');
-  tree.commit();
-  tree.env = { OPTIONAL_SECONDS: '4', OPTIONAL_SETUP: 'sleep 4', NODE_JOBS: '1' };
-  const { summary, stdout } = tree.run('gate', 'optional');
-  assert.equal(summary, '2 passed, 0 failed');
-  assert.match(stdout, /^left out for lack of time: make test T='web\/[ab].test.mjs'$/m);
-});
-
-test('a failed build for the optional files is a failure in the summary', (t) => {
-  const tree = new Tree(t);
-  tree.nodeFile('web', 'fast');
-  tree.env = { OPTIONAL_SETUP: 'echo no compiler; exit 1' };
-  const { status, summary, stdout } = tree.run('gate', 'optional');
-  assert.deepEqual([status, summary], [1, '2 passed, 1 failed']);
-  assert.match(stdout, /^no compiler$[^]*^failed: optional-setup: /m);
+  tree.env = { RANDOM_FIRST: '1', RANDOM_SEEDS: '60' };
+  writeFileSync(tree.path('build/tests/random/random'), '#!/bin/sh\necho "$*" >>arguments\n', { mode: 0o755 });
+  assert.equal(tree.run('background:random').summary, '2 passed, 0 failed');
+  const calls = readFileSync(tree.path('arguments'), 'utf8').trim().split('\n').sort();
+  assert.deepEqual(calls, ['--first 1 --seeds 30', '--first 500000001 --seeds 30 --keep']);
 });
 
 test('a stage that does not exist is an error', (t) => {

@@ -59,7 +59,7 @@ test('every test file of this tree belongs to a tier', needsClone, () => {
 });
 
 test("CI's tiers contain each regular file once, and the README's tier has a file of each part", needsClone, () => {
-  assert.deepEqual(['readme', 'gate', 'optional'].flatMap(select).sort(), select('all').sort());
+  assert.deepEqual(['readme', 'gate', 'slow'].flatMap(select).sort(), select('all').sort());
   const readme = select('readme');
   for (const folder of ['live', 'http', 'client']) assert.ok(readme.some((path) => path.includes(`/${folder}/`)));
   assert.ok(readme.includes('tests/web/login.test.mjs'));
@@ -156,30 +156,120 @@ test('a commit that changes only the includes of a file does not make it recent'
   assert.deepEqual(repository.run('scripts/recent-files.sh', '1').lines, ['edited.c']);
 });
 
-test('the slow files of areas with changed source come first, in another order for each commit', () => {
-  const names = ['sdk/dart', ...[...'abcdefghijkl'].flatMap((name) => [`live/${name}`, `web/${name}`])];
-  const repository = new Repository(...names.map((name) => `tests/${name}.test.mjs`));
-  repository.append('scripts/slow-node-tests.txt', names.join('\n'));
-  repository.addCommits(80);
-  repository.commit('sdk/dart/lib/client.dart');
-  repository.addCommits(20);
-  const orders = [1, 2].map(() => {
-    repository.commit('web/app/main.js', 'tests/live/a.test.mjs', 'sdk/dart/test/checks.dart', 'README.md');
-    const { lines } = repository.run('scripts/tiers.mjs', 'optional');
-    const folders = lines.map((path) => path.split('/')[1]);
-    assert.deepEqual(folders, [...Array(12).fill('web'), 'sdk', ...Array(12).fill('live')]);
-    return lines.slice(0, 12);
-  });
-  assert.notDeepEqual(...orders);
+const fileOf = (name) => `tests/${name}.test.mjs`;
+const numbered = (prefix, count) => Array.from({ length: count }, (_, i) => `${prefix}${i}`);
+const LIMIT = Number(readFileSync('scripts/tiers.mjs', 'utf8').match(/SLOW_FILES = (\d+)/)[1]);
+
+/** A repository with these slow files, none of which has changed recently. */
+class SlowRepository extends Repository {
+  constructor(...names) {
+    super(...names.map(fileOf));
+    this.append('scripts/slow-node-tests.txt', names.join('\n'));
+    this.append(fileOf(names[0]), "import '../lib/helper.mjs'; read('docs/guide.md'); run('tests/data/set');\n");
+    this.run('git', 'add', '.');
+    this.run('git', '-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '--amend', '--no-edit');
+  }
+
+  select(selection = 'chosen') {
+    const { status, lines } = this.run('scripts/tiers.mjs', selection);
+    assert.equal(status, 0, lines.join('\n'));
+    return lines.map((path) => path.match(/^tests\/(.*)\.test\.mjs$/)[1]);
+  }
+
+  /** Returns the choice for one more commit that changes these files, and removes that commit. */
+  choiceFor(...files) {
+    this.commit(...files);
+    const chosen = this.select();
+    this.run('git', 'reset', '--hard', 'HEAD~1');
+    return chosen;
+  }
+}
+
+test('CI chooses only slow files that have changed, cite a changed path, or belong to its area', () => {
+  const repository = new SlowRepository('live/citing', 'web/page', 'sdk/dart');
+  const cases = [
+    [fileOf('web/page'), ['web/page']],
+    ['tests/lib/helper.mjs', ['live/citing']],
+    ['docs/guide.md', ['live/citing']],
+    ['tests/data/set/rows', ['live/citing']],
+    ['store/core.c', ['live/citing']],
+    ['sdk/dart/test/checks.dart', ['sdk/dart']],
+    ['docs/page.md', []],
+    ['tests/data/settings', []],
+    [fileOf('web/fast'), []],
+  ];
+  for (const [path, chosen] of cases) assert.deepEqual(repository.choiceFor(path), chosen, path);
 });
 
-test("the release's list has the features' checks, and with the other checks it has each part once", () => {
+test('the changed and closely related files displace the others of the area, and no file is lost', () => {
+  const others = numbered('live/other', LIMIT + 20);
+  const names = ['live/citing', ...others, 'live/archive_outage', 'web/archive', 'live/edited'];
+  const repository = new SlowRepository(...names);
+  repository.commit('store/archives/upload.c', fileOf('live/edited'));
+  const chosen = repository.select();
+  assert.deepEqual(chosen, [...names.slice(0, LIMIT - 2), 'live/archive_outage', 'live/edited']);
+  assert.deepEqual([...chosen, ...repository.select('not-chosen')].sort(), names.sort());
+});
+
+test('a submission that changes everything gets its newest changed files, and those of an SDK count as several', () => {
+  const [live, sdk] = [numbered('live/a', 2 * LIMIT), numbered('sdk/dart', LIMIT)];
+  const repository = new SlowRepository(...live, ...sdk);
+  repository.commit(...[...live, ...sdk].map(fileOf));
+  repository.commit('tests/lib/helper.mjs', 'sdk/dart/a.dart', ...live.slice(LIMIT).map(fileOf));
+  assert.deepEqual(repository.select(), live.slice(LIMIT));
+  const chosen = repository.choiceFor(...sdk.map(fileOf));
+  assert.ok(chosen.some((name) => sdk.includes(name)) && chosen.length < LIMIT, chosen.join());
+});
+
+test('the last 20 commits come before the last 100, and earlier ones do not count', () => {
+  const edited = numbered('live/a', LIMIT);
+  const repository = new SlowRepository('live/citing', ...edited);
+  repository.commit(...edited.map(fileOf));
+  repository.addCommits(18);
+  assert.deepEqual(repository.choiceFor('tests/lib/helper.mjs'), edited);
+  repository.addCommits(1);
+  assert.deepEqual(repository.choiceFor('tests/lib/helper.mjs').slice(0, 2), ['live/citing', edited[0]]);
+  repository.addCommits(80);
+  assert.deepEqual(repository.select(), edited);
+  repository.addCommits(1);
+  assert.deepEqual(repository.select(), []);
+});
+
+test("the choice depends on neither the commit's hash nor uncommitted changes", () => {
+  const names = numbered('live/a', 4 * LIMIT);
+  const repository = new SlowRepository(...names);
+  repository.commit('store/core.c');
+  repository.addCommits(1);
+  repository.append(fileOf(names.at(-1)));
+  assert.deepEqual(repository.select(), names.slice(0, LIMIT));
+});
+
+test('the costs of a run name its slow files, and the expensive files of the gate', () => {
+  const repository = new SlowRepository('live/slow', 'live/unchosen');
+  const rows = { 'live/slow': '9\t1\t1', 'live/cheap': '20\t10\t5', 'live/costly': '30\t10\t6' };
+  for (const [name, times] of Object.entries(rows)) {
+    repository.append(fileOf(name));
+    repository.append('build/times.tsv', `${times}\t${fileOf(name)}\tgate\n`);
+  }
+  assert.deepEqual(repository.run('scripts/tiers.mjs', '--costs', 'build/times.tsv').lines.slice(2), [
+    'gate, 2 files: 50 s elapsed, 31 s of CPU',
+    '  live/costly: 30 s elapsed, 16 s of CPU',
+    'slow, 1 files: 9 s elapsed, 2 s of CPU',
+    '  live/slow: 9 s elapsed, 2 s of CPU',
+  ]);
+});
+
+test("the release's list has the features' checks and the areas, and with the other checks it has each part once", () => {
   const partsOf = (target) => {
     const options = { encoding: 'utf8', env: { PATH: process.env.PATH } };
     return execFileSync('make', ['-nf', 'tests/long.mk', target], options).match(/\blong-\S+/g);
   };
   const [feature, release, other] = ['feature', 'release', 'other'].map((list) => partsOf(`check-long-${list}`));
-  for (const part of feature) assert.ok(release.includes(part), part);
+  // workflows.test.mjs checks that these areas contain every slow file.
+  const areas = readFileSync('tests/long.mk', 'utf8')
+    .match(/long-area-,(.*)\)/)[1]
+    .split(' ');
+  for (const part of [...feature, ...areas.map((area) => `long-area-${area}`)]) assert.ok(release.includes(part), part);
   assert.deepEqual([...release, ...other], [...new Set(partsOf('check-long'))]);
 });
 
