@@ -5,6 +5,9 @@
 //   make test MODE=plain T=long/sick_nodes NAME='leader: hung'
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, now, sleep, until } from '../../lib/cluster.mjs';
@@ -30,6 +33,8 @@ const ROLES = [...STORES, ...STATELESS];
  * @typedef {object} Fault
  * @property {(scene: Scene) => unknown} inject
  * @property {RegExp} named Matches the finding, which must also start with the node's name.
+ * @property {(cluster: Cluster, t: import('node:test').TestContext) => Promise<unknown>} [configure] Runs before the
+ *   nodes start.
  * @property {(cluster: Cluster) => Promise<unknown>} [prepare] Runs before the load starts.
  * @property {(scene: Scene) => Promise<unknown>} [verify] Runs once the node is named.
  * @property {boolean} [mayDelay] Messages need not recover while the fault lasts.
@@ -63,7 +68,7 @@ function awaitFinding({ cluster, node }, named) {
 }
 
 /** @param {import('node:test').TestContext} t @param {string} role @param {Partial<Fault>} fault @returns {Promise<Scene>} */
-async function startScene(t, role, { prepare, hasPipes }) {
+async function startScene(t, role, { configure, prepare, hasPipes }) {
   const cluster = await Cluster.make({ edges: 1, routers: 2, replicas: 3, push: 1 });
   const [MEDIA_DIR, COLD_DIR] = ['media', 'cold'].map((name) => join(cluster.data, name));
   cluster.env.all = { ...UNLIMITED, MEDIA_DIR, COLD_DIR, MEDIA_FREE_MIN_MIB: 1, EDGE_DRAIN_MS: 0 };
@@ -76,6 +81,7 @@ async function startScene(t, role, { prepare, hasPipes }) {
     await cluster.stop();
     for (const pipe of Object.values(pipes)) pipe.close();
   });
+  await configure?.(cluster, t);
   for (const name of cluster.names()) {
     if (hasPipes) {
       pipes[name] = new LogPipe(cluster.logFile(name));
@@ -263,9 +269,27 @@ check(ROLES, 'slow network', {
   verify: ({ cluster }) => cluster.green(),
 });
 
-// The first share of a core can suffice for an idle node or on a fast host. With the second, a busy node seems down.
+/**
+ * Has the push node send each message to several webhooks. An idle node rarely waits for a core, however small its share.
+ * @param {Cluster} cluster @param {import('node:test').TestContext} t
+ */
+async function addWebhooks(cluster, t) {
+  const backend = createServer((request, response) => request.resume().on('end', () => response.end()));
+  await once(backend.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => backend.close().closeAllConnections());
+  const hook = (name) => `
+    ${name}
+        url = "http://127.0.0.1:${backend.address().port}/${name}"
+        secret_file = hook.key
+        events = message`;
+  writeFileSync(join(cluster.data, 'hook.key'), randomBytes(32).toString('base64'), { mode: 0o600 });
+  appendFileSync(join(cluster.data, 'cluster.conf'), `\nhook${[...'abcd'].map(hook).join('')}\n`);
+  cluster.env.all.PUSH_ALLOW = '127.0.0.0/8';
+}
+
+// The first share of a core can suffice on a fast host. With the second, a busy node seems down.
 let tightening;
-check(ROLES, 'starved CPU', {
+const STARVED = {
   named: /is short of CPU/,
   mayDelay: true,
   inject({ host }) {
@@ -273,6 +297,9 @@ check(ROLES, 'starved CPU', {
     tightening = setTimeout(() => host.starveCpu(20), 10000);
   },
   verify: async () => clearTimeout(tightening),
-});
+};
+
+check([...STORES, 'router', 'edge'], 'starved CPU', STARVED);
+check(['push'], 'starved CPU', { ...STARVED, configure: addWebhooks });
 
 check([...STORES, 'router'], 'crash', { named: /is down/, inject: ({ cluster, node }) => cluster.kill(node) });
