@@ -21,7 +21,7 @@ export function fakeTime() {
     `ASAN_OPTIONS=${process.env.ASAN_OPTIONS}:verify_asan_link_order=0:allocator_release_to_os_interval_ms=-1`,
   ];
   const setOffset = (/** @type {number} */ seconds) => {
-    wrap[1] = `FAKETIME=+${seconds}`;
+    wrap[1] = `FAKETIME=${seconds < 0 ? '' : '+'}${seconds}`;
   };
   return { wrap, setOffset };
 }

@@ -47,23 +47,30 @@ function callers(site, features) {
 }
 
 /**
- * Connects a device of Bob without a cursor, and returns its first frame of this type. Retries while an edge restarts.
- * @param {Site} site @param {{tag: string}} features @param {string} type
+ * Connects a device without a cursor, and returns its first frame that matches. Retries while an edge restarts.
+ * @param {Site} site @param {object} fields Those of `hello`.
+ * @param {string} what @param {(frame: any) => boolean} matches
  */
-function receiveAsBob(site, features, type) {
-  const token = site.token('bob', { tenant: tenantOf(features) });
-  const hello = JSON.stringify({ type: 'hello', id: 1, token, device: 'reader', features: ['state', 'channels'] });
-  return until(`Bob receives ${type}`, async () => {
+export function receiveFirst(site, fields, what, matches) {
+  const hello = JSON.stringify({ type: 'hello', id: 1, ...fields });
+  return until(`a device receives ${what}`, async () => {
     let connection;
     const received = new Promise((done) => {
       function onText(text) {
-        for (const frame of text.match(/.+/g).map((line) => JSON.parse(line))) if (frame.type === type) done(frame);
+        for (const frame of text.match(/.+/g).map((line) => JSON.parse(line))) if (matches(frame)) done(frame);
       }
       const handler = { open: () => connection.send(hello), text: onText, close: () => done(null) };
       connection = new Connection(site.address(), handler);
     });
     return within(received, 10000).finally(() => connection.close());
   });
+}
+
+/** @param {Site} site @param {{tag: string}} features @param {string} type */
+function receiveAsBob(site, features, type) {
+  const token = site.token('bob', { tenant: tenantOf(features) });
+  const hello = { token, device: 'reader', features: ['state', 'channels'] };
+  return receiveFirst(site, hello, type, (frame) => frame.type === type);
 }
 
 /**

@@ -9,12 +9,14 @@ import { fileURLToPath } from 'node:url';
 import { until } from './cluster.mjs';
 import { Api, attempt, command, figure, offload } from './cold.mjs';
 import { Connection } from './connection.mjs';
+import { fakeTime } from './fake_time.mjs';
 import { assertFeatures, assertHistory, laterTexts, writeFeatures, writeHistory } from './level10.mjs';
 import * as v11 from './level11.mjs';
 import * as v12 from './level12.mjs';
 import * as v13 from './level13.mjs';
 import * as v14 from './level14.mjs';
 import * as v15 from './level15.mjs';
+import * as v16 from './level16.mjs';
 import { decode, repeated } from './protobuf.mjs';
 import { appliedIndex, readRows, storeMetric } from './rows.mjs';
 import { numbers } from './versions.mjs';
@@ -30,6 +32,7 @@ export const LEVELS = {
   '3441083f': 13,
   '5ab93400': 14,
   '0395aaea': 15,
+  b4ca7592: 16,
 };
 const FIRST_SETS = { '0f31460': 'format-2', d5a4e597: 'format-3' }; // the first set of a format has no commit in its name
 export const setOf = (commit) => FIRST_SETS[commit] ?? `format-3-${commit}`;
@@ -245,13 +248,33 @@ async function checkLevel15(t, site, { key, features, badMessage }, when) {
   });
 }
 
-// Checks that a set is at the minimum level until finalize. Checks its records of level10.mjs to level15.mjs, if it has
+// The set has one unfinished record for each call.
+async function checkLevel16(t, site, { features }, when) {
+  await t.test(`annotations, agents' messages and ended chats are intact ${when} finalize`, async () => {
+    for (const written of features) await v16.assertFeatures(site, written);
+  });
+  await t.test(`the stored records of level 16 accept writes, erasures and revocations ${when} finalize`, async () => {
+    const unfinished = features.find(({ tag }) => tag === when);
+    await v16.assertFeatures(site, await v16.continueFeatures(site, unfinished));
+    await v16.assertFeatures(site, await v16.finishFeatures(site, unfinished));
+  });
+}
+
+// Returns the `wrap` option for a node whose clock is an hour after these webhook versions, so that they are pending.
+export function clockOf(versions) {
+  const { wrap, setOffset } = fakeTime();
+  setOffset(Math.round((versions.at(-1).sentMs - Date.now()) / 1000) + 3600);
+  return wrap;
+}
+
+// Checks that a set is at the minimum level until finalize. Checks its records of level10.mjs to level16.mjs, if it has
 // any, before and after finalize. With `restored`, the site was restored from a backup of the set.
 export async function checkFinalize(t, site, set, { restored = false } = {}) {
-  const { level10, level11, level12, level13, level14, level15 } = set;
+  const { level10, level11, level12, level13, level14, level15, level16 } = set;
   const { level, level_min } = numbers();
   async function checkFeatures(when) {
     if (level15) await checkLevel15(t, site, level15, when);
+    if (level16) await checkLevel16(t, site, level16, when);
     if (level14) await checkLevel14(t, site, level14, when);
     if (level13) await checkLevel13(t, site, level13, when);
     if (level12) await checkLevel12(t, site, level12, when);
@@ -276,10 +299,13 @@ export async function checkFinalize(t, site, set, { restored = false } = {}) {
     });
   }
   if (level10) await checkFeatures('before');
+  await t.test('the features of level 16 accept new writes before finalize', async () => {
+    await v16.assertFeatures(site, await v16.writeFeatures(site, level11?.key, 'newbefore'));
+  });
   await t.test(`the store level and the cluster level are ${level_min} until finalize`, async () => {
     await assertLevel(site, level_min);
     const output = await command(site, 'cluster', 'finalize');
-    assert.ok(output.includes('go back to 1.5.0.'), output);
+    assert.ok(output.includes('go back to 2.0.0.'), output);
     await assertLevel(site, level);
   });
   if (level10) await checkFeatures('after');
@@ -316,8 +342,8 @@ export function filterFormat(directory, chat) {
   return row && decode(row)[2];
 }
 
-// Asserts that the last writes to each feature of levels 10 to 15 are unapplied, if the set has these features.
-export function assertFeaturesUnapplied(data, { level10, level11, level12, level13, level14, level15 }) {
+// Asserts that the last writes to each feature of levels 10 to 16 are unapplied, if the set has these features.
+export function assertFeaturesUnapplied(data, { level10, level11, level12, level13, level14, level15, level16 }) {
   for (const features of level10?.features ?? []) {
     const recalled = level10.histories.find(({ tag }) => tag === `cold${features.tag}`).messages;
     const texts = [...Object.values(laterTexts(features)), recalled[1].body];
@@ -349,6 +375,13 @@ export function assertFeaturesUnapplied(data, { level10, level11, level12, level
     const directory = join(data, features.killed);
     assertUnapplied(directory, v15.laterTexts(features));
     v15.assertNotContinued(readRows(directory), features);
+  }
+  for (const features of level16?.features.filter(({ killed }) => killed) ?? [])
+    assertUnapplied(join(data, features.killed), Object.values(v16.laterTexts(features)));
+  for (const versions of level16?.versions ?? []) {
+    const directory = join(data, versions.killed);
+    assertUnapplied(directory, [v16.lastOfferOf(versions)]);
+    assert.equal(v16.countCopies(readRows(directory), versions), 2);
   }
 }
 
@@ -394,4 +427,27 @@ export function assertUndelivered(data, messages) {
     );
     assert.ok(!hasEntryRow([...readRows(join(data, to)).keys()], 'X', { chat, seq }), `${to} has ${chat} ${seq}`);
   }
+}
+
+// Returns the state of the recovery in each of the three stopped stores of a paused set.
+export const readRecoveries = (data) =>
+  ['store1', 'store2', 'store3'].map((store) => v16.readRecovery(readRows(join(data, store))));
+
+// Asserts that shard 1 is paused, and that all shards except shard 2 have begun to reconcile with it.
+export function assertPaused(data) {
+  assert.deepEqual(readRecoveries(data), [
+    { state: 'none', phases: ['waiting'] },
+    { state: 'paused', phases: ['waiting'] },
+    { state: 'none', phases: [] },
+  ]);
+}
+
+// Waits until the doctor says that shard 1 waits for shard 2, which is down.
+export async function untilPaused(cluster) {
+  let text;
+  const isPaused = async () => {
+    ({ text } = await attempt(cluster, 'doctor'));
+    return text.includes('Shard 1 is paused until shard 2 has reconciled with it');
+  };
+  await until('the doctor reports the pause', isPaused, undefined, () => text);
 }

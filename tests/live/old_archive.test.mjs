@@ -12,7 +12,9 @@ import * as v12 from '../lib/level12.mjs';
 import * as v13 from '../lib/level13.mjs';
 import * as v14 from '../lib/level14.mjs';
 import * as v15 from '../lib/level15.mjs';
-import { assertLevel, assertUpgradeLogged, LEVELS, unpack } from '../lib/old_data.mjs';
+import * as v16 from '../lib/level16.mjs';
+import { assertLevel, assertUpgradeLogged, clockOf, LEVELS, unpack } from '../lib/old_data.mjs';
+import { readRows } from '../lib/rows.mjs';
 import { numbers } from '../lib/versions.mjs';
 
 const ARCHIVES = Object.entries(LEVELS).filter(([, level]) => level >= 12); // release 1.2.0 added the archive
@@ -45,6 +47,7 @@ async function assertRestored(site, set, level) {
   for (const features of set.level14?.features ?? []) await v14.assertFeatures(site, features);
   for (const features of set.level15?.features ?? []) await v15.assertFeatures(site, features);
   if (set.level15) await v15.assertReplaced(site, set.level15.badMessage);
+  for (const features of set.level16?.features ?? []) await v16.assertFeatures(site, features);
   await assertLevel(site, numbers().level_min);
   await assertUpgradeLogged(site, level);
 }
@@ -81,6 +84,9 @@ for (const [commit, level] of ARCHIVES) {
     await site.say('upgraded');
     await assertUpgradeLogged(site, level);
     await site.archived();
+    await site.kill('SIGTERM');
+    assert.ok(v16.hasArchiveMark(readRows(join(site.data, 'store1'))), 'the archive mark must not need finalize');
+    await site.start();
     await command(site, 'cluster', 'finalize');
     await site.say('finalized');
     await assertArchived(t, site, [...TEXTS, 'upgraded', 'finalized']);
@@ -94,5 +100,19 @@ for (const [commit, level] of ARCHIVES) {
     const restored = await Site.make(t);
     await command(restored, 'restore', backup);
     await assertRestored(restored, set, level);
+  });
+
+  if (level < 16) continue;
+  test(`the archive and the backup of ${commit} have the pending webhook versions`, async (t) => {
+    const { set, site, backup } = await open(t, commit);
+    const { versions } = set.level16;
+    for (const source of [[...site.where, '--key', site.key], [backup]]) {
+      const journal = await v16.Journal.start();
+      const restored = await Site.make(t, { wrap: clockOf(versions), settings: journal.settings });
+      await command(restored, 'restore', ...source);
+      await restored.start();
+      for (const written of versions) await v16.assertDelivered(journal, written);
+      await restored.stop();
+    }
   });
 }

@@ -7,15 +7,18 @@ import { test } from 'node:test';
 import { Backend } from '../../web/client/server/index.js';
 import { tempDir } from '../lib/cluster.mjs';
 import { Api, attempt, command } from '../lib/cold.mjs';
+import { readClaim } from '../lib/level11.mjs';
 import * as v12 from '../lib/level12.mjs';
 import * as v13 from '../lib/level13.mjs';
 import * as v14 from '../lib/level14.mjs';
+import * as v16 from '../lib/level16.mjs';
 import { assertHealthy, doctorSays } from '../lib/media_site.mjs';
 import {
   ACCOUNT,
   assertLevel,
   assertUpgradeLogged,
   checkFinalize,
+  clockOf,
   filterFormat,
   LEVELS,
   post,
@@ -36,6 +39,7 @@ const WITHOUT_CHECKSUMS = 'format-3-42396cbe'; // has an attachment
 const WITH_INDEX = 'format-3-5a4a4759';
 const WITH_PACKS = 'format-3-3441083f';
 const WITH_TABLE_FORMAT_2 = 'format-3-5ab93400';
+const WITH_LEVEL_16 = 'format-3-b4ca7592';
 // old_archive.test.mjs restores the backups of later releases.
 const BACKUPS = ['0f31460', 'd5a4e597', '35c4deb3', 'ffee437c', '42396cbe'];
 
@@ -230,6 +234,55 @@ test('the server reads the rows of level 14 from table files of format 2, and ke
   v14.assertTableFormat(store);
 });
 
+for (const [commit] of Object.entries(LEVELS).filter(([, level]) => level < 16)) {
+  test(`the first start on ${setOf(commit)} brings the retention periods into effect, without a wait`, async (t) => {
+    const data = tempDir('old-data');
+    const { settings } = unpack(setOf(commit), data);
+    const media = { MEDIA_DIR: join(data, 'media') }; // the oldest set has no file store
+    const server = await startServer({ data, settings: { ...settings, ...media, ...v16.LONG_PERIODS } });
+    t.after(() => server.stop());
+    await v16.assertPeriodsInEffect(join(data, 'store1'));
+  });
+}
+
+test('shorter retention periods stay pending, and keep the end of their wait', async (t) => {
+  const data = tempDir('old-data');
+  const { settings } = unpack(WITH_LEVEL_16, data);
+  const readPeriods = () => v16.readPeriods(readRows(join(data, 'store1')));
+  const [stored, claim] = [readPeriods(), readClaim(data, 'media')];
+  assert.equal(stored.filter(({ pendingDays }) => pendingDays).length, 2);
+  const server = await startServer({ data, settings });
+  t.after(() => server.stop());
+  await server.until("the edge's check has proposed its period", () => readClaim(data, 'media') !== claim);
+  await v16.assertPeriodsPending(server);
+  await server.stop();
+  assert.deepEqual(readPeriods(), stored);
+});
+
+test('pending webhook versions are delivered within their seven days', async (t) => {
+  const [data, journal] = [tempDir('old-data'), await v16.Journal.start()];
+  const { settings, level16 } = unpack(WITH_LEVEL_16, data);
+  const wrap = clockOf(level16.versions);
+  const server = await startServer({ data, wrap, settings: { ...settings, ...journal.settings } });
+  t.after(() => server.stop());
+  await v16.assertDelivered(journal, level16.versions[0]);
+});
+
+test('expired webhook versions are deleted, and reported as a gap', async (t) => {
+  // A backend that is up could receive the versions before the leader's scan has found them.
+  const [data, journal] = [tempDir('old-data'), await v16.Journal.start({ isDown: true })];
+  const { settings, level16 } = unpack(WITH_LEVEL_16, data);
+  const [versions] = level16.versions;
+  const countCopies = () => v16.countCopies(readRows(join(data, 'store1')), versions);
+  assert.equal(countCopies(), 4);
+  const server = await startServer({ data, settings: { ...settings, ...journal.settings } });
+  t.after(() => server.stop());
+  const findGap = () => journal.events(versions.chat, { rejected: true }).find(({ type }) => type === 'gap');
+  assert.equal((await server.until('the backend is offered a gap', findGap)).seq, versions.seq);
+  await server.stop();
+  assert.equal(countCopies(), 0);
+});
+
 const ERASURES = {
   command: (server) => server.command('tenant', 'erase', 'default', '--yes'),
   SDK: (_server, sdk) => sdk.eraseTenant('default', { confirm: true }),
@@ -238,7 +291,7 @@ const ERASURES = {
 for (const [method, erase] of Object.entries(ERASURES)) {
   test(`the ${method} erases a tenant before finalize`, async (t) => {
     const data = tempDir('old-data');
-    const { settings } = unpack(setOf('0395aaea'), data);
+    const { settings } = unpack(WITH_LEVEL_16, data);
     const server = await startServer({ data, settings });
     t.after(() => server.stop());
     const key = server.command('key', 'make', 'eraser', '--rights', 'read,manage,erase,admin');
@@ -248,7 +301,7 @@ for (const [method, erase] of Object.entries(ERASURES)) {
     assert.ok(await hasChats());
     await erase(server, sdk);
     assert.ok(!(await hasChats()));
-    await assertLevel(server, LEVELS['0395aaea']);
+    await assertLevel(server, numbers().level_min);
   });
 }
 

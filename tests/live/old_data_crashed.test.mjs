@@ -6,11 +6,13 @@ import { test } from 'node:test';
 import { Cluster } from '../lib/cluster.mjs';
 import * as v14 from '../lib/level14.mjs';
 import * as v15 from '../lib/level15.mjs';
+import * as v16 from '../lib/level16.mjs';
 import {
   assertCrashed,
   assertFeaturesUnapplied,
   assertUpgradeLogged,
   checkFinalize,
+  clockOf,
   LEVELS,
   Session,
   unpackCluster,
@@ -23,8 +25,12 @@ const texts = (entries, chat) =>
     .filter((entry) => (entry.chat ?? chat) === chat && /^send-/.test(entry.client_msg_id))
     .map(({ seq, message_id, body, editedBody }) => ({ seq, message_id, body: editedBody ?? body }));
 
+// From level 16 on, the sets have a push node for their webhook.
+const makeCluster = (commit, replicas, env) =>
+  Cluster.make({ edges: 1, routers: 1, replicas, push: LEVELS[commit] >= 16 ? 1 : 0, env });
+
 async function checkSet(t, commit, replicas) {
-  const cluster = await Cluster.make({ edges: 1, routers: 1, replicas });
+  const cluster = await makeCluster(commit, replicas);
   const sessions = [];
   t.after(() => {
     for (const session of sessions) session.close();
@@ -107,7 +113,25 @@ async function checkSet(t, commit, replicas) {
   await cluster.stop();
 }
 
-for (const commit of Object.keys(LEVELS)) {
+// Of each message's four versions, the killed store has copied two, and has the others only in its log.
+async function checkVersions(t, commit, replicas) {
+  const journal = await v16.Journal.start();
+  const cluster = await makeCluster(commit, replicas, { all: journal.settings });
+  t.after(() => cluster.stop());
+  const { versions } = unpackCluster(`crashed-${commit}-${replicas}`, cluster).level16;
+  // The old leader has applied all entries, so it stays down.
+  const killed = versions.map(({ killed }) => killed);
+  for (const name of cluster.names().filter((name) => killed.includes(name) || !name.startsWith('store'))) {
+    cluster.wrap[name] = clockOf(versions);
+    cluster.start(name);
+  }
+  for (const written of versions) await v16.assertDelivered(journal, written);
+}
+
+for (const [commit, level] of Object.entries(LEVELS)) {
   test(`a killed store of ${commit} opens`, (t) => checkSet(t, commit, 1));
   test(`three killed replicas of ${commit} open`, (t) => checkSet(t, commit, 3));
+  if (level < 16) continue;
+  test(`a killed store of ${commit} delivers its webhook versions`, (t) => checkVersions(t, commit, 1));
+  test(`two killed followers of ${commit} deliver their webhook versions`, (t) => checkVersions(t, commit, 3));
 }

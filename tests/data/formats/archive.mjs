@@ -1,19 +1,39 @@
-// Writes the tar file of a data set, for the scripts that create the sets.
+// Helpers for the scripts that create the data sets. archive() writes a set's tar file.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir, userInfo } from 'node:os';
 import { basename, join } from 'node:path';
 import { parley, sleep, tempDir } from '../../lib/cluster.mjs';
+import { readRows } from '../../lib/rows.mjs';
 
-// Release 1.0.0 added the features of level10.mjs, 1.1.0 those of level11.mjs, and so on.
+// Release 1.0.0 added the features of level10.mjs, 1.1.0 those of level11.mjs, and so on. 2.0.0 follows 1.5.0.
 const version = execFileSync(parley, ['version'], { encoding: 'utf8' });
 const [major, minor] = /(\d+)\.(\d+)/.exec(version).slice(1).map(Number);
 /** Returns true if the old version has the features of levelN.mjs. @param {number} level */
-export const hasLevel = (level) => major > 1 || (major === 1 && 10 + minor >= level);
+export const hasLevel = (level) => major > 0 && (major === 1 ? 10 : 16) + minor >= level;
 
-// The search indexer logs a checkpoint 10 s after its progress, and a store keeps the row in memory for up to a second.
+// The search indexer logs a checkpoint 10 s after its progress, and a store keeps rows in memory for up to a second.
 export const checkpointWritten = () => sleep(13000);
+export const rowsWritten = () => sleep(2000);
+
+/**
+ * Calls create() until each shard has a row of this table for one of the returned IDs. Returns one such ID per shard.
+ * @param {import('../../lib/cluster.mjs').Cluster} cluster Has one store per shard.
+ * @param {string} table @param {(index: number) => Promise<string>} create
+ */
+export async function onePerShard(cluster, table, create) {
+  const ids = [];
+  for (;;) {
+    for (let i = 0; i < 3; i++) ids.push(await create(ids.length));
+    await rowsWritten();
+    const found = cluster.names('store').map((store) => {
+      const keys = [...readRows(join(cluster.data, store)).keys()];
+      return ids.find((id) => keys.some((key) => key[0] === table && key.slice(3) === `default/${id}`));
+    });
+    if (found.every(Boolean)) return found;
+  }
+}
 
 // The nodes' logs, the audit log, LevelDB's diagnostics, and the file that only reserves disk space.
 const OMITTED = /^(log|audit\.log|LOG|LOG\.old|reserve)$/i;

@@ -13,6 +13,7 @@ import * as v12 from '../../lib/level12.mjs';
 import * as v13 from '../../lib/level13.mjs';
 import * as v14 from '../../lib/level14.mjs';
 import * as v15 from '../../lib/level15.mjs';
+import * as v16 from '../../lib/level16.mjs';
 import { ACCOUNT, post, readUser, Session, USERS } from '../../lib/old_data.mjs';
 import { readRows } from '../../lib/rows.mjs';
 import { startServer } from '../../lib/server.mjs';
@@ -24,7 +25,11 @@ const extended = format >= 3; // format 3 adds edits, reactions, per-user state,
 const output = fileURLToPath(new URL(['format', ...process.argv.slice(2)].join('-'), import.meta.url));
 // From level 16, open sign-up forbids messages to unregistered users, so it is on only for the second half.
 const accounts = { CLUSTER_ACCOUNTS: hasLevel(16) ? 'known' : 'on' };
-const settings = { ...(extended && accounts), ...(hasLevel(11) && { MEDIA_FREE_MIN_MIB: 1 }) };
+const settings = {
+  ...(extended && accounts),
+  ...(hasLevel(11) && { MEDIA_FREE_MIN_MIB: 1 }),
+  ...(hasLevel(16) && v16.LONG_PERIODS),
+};
 
 // A relative data path keeps the temporary directory's name out of the files.
 const cwd = tempDir('old-data');
@@ -126,6 +131,16 @@ await connectAll();
 const { cursor, sent, ...chats } = await writeFirstHalf();
 closeAll();
 const level11 = hasLevel(11) ? { key: v11.makeKey(server.data), features: [] } : undefined;
+const level16 = hasLevel(16) ? { key: level11.key, features: [], versions: [] } : undefined;
+if (level16) {
+  await v16.assertPeriodsInEffect(join(server.data, 'store1'));
+  Object.assign(settings, v16.SHORTER_PERIODS);
+  Object.assign(server.settings, settings, (await v16.Journal.start({ isDown: true })).settings);
+  await server.restart();
+  await v16.assertPeriodsPending(server);
+  level16.features = await v16.writeForDataSet(server, level16.key);
+  level16.versions.push(await v16.writeVersions(server, 'old'));
+}
 if (level15) {
   level15.features = await v15.writeForDataSet(server, level15.key);
   level15.badMessage = await v15.writeBadMessage(server, 'old');
@@ -179,6 +194,7 @@ if (level14) {
   assert.ok(v14.hasSearchJournal(readRows(store)), 'a checkpoint has emptied the search journal; run this again');
 }
 if (level15) v15.assertFindingStored(join(server.data, 'store1'), level15.badMessage);
+if (level16) assert.equal(v16.countCopies(readRows(join(server.data, 'store1')), level16.versions[0]), 4);
 archive(server.data, `${output}.tar.gz`);
 
 // Record the responses after archiving, so that the old and the current version both start from the archived files.
@@ -195,6 +211,8 @@ for (const history of level13?.histories ?? []) {
 }
 for (const features of level14?.features ?? []) await v14.assertFeatures(server, features);
 for (const features of level15?.features ?? []) await v15.assertFeatures(server, features);
+for (const features of level16?.features ?? []) await v16.assertFeatures(server, features);
 await server.stop();
-const set = { extended, settings, chats, sent, offline, users, level10, level11, level12, level13, level14, level15 };
+const levels = { level10, level11, level12, level13, level14, level15, level16 };
+const set = { extended, settings, chats, sent, offline, users, ...levels };
 writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);

@@ -16,6 +16,8 @@ import * as v12 from '../../lib/level12.mjs';
 import * as v13 from '../../lib/level13.mjs';
 import * as v14 from '../../lib/level14.mjs';
 import * as v15 from '../../lib/level15.mjs';
+import * as v16 from '../../lib/level16.mjs';
+import { readRows } from '../../lib/rows.mjs';
 import { archive, checkpointWritten, hasLevel, removeHostPaths } from './archive.mjs';
 
 assert.ok(process.argv[2], 'usage: PARLEY=OLD_BINARY node tests/data/formats/create_archive.mjs COMMIT');
@@ -32,13 +34,15 @@ const key = v11.makeKey(site.data);
 const level13 = hasLevel(13) ? { key: v13.addFamily(site.data), histories: [], features: [] } : undefined;
 const level14 = hasLevel(14) ? { key: v14.addPlan(site.data), features: [] } : undefined;
 const level15 = hasLevel(15) ? { key: level14.key, features: [] } : undefined;
+const level16 = hasLevel(16) ? { key, features: [], versions: [] } : undefined;
+if (level16) Object.assign(site.settings, (await v16.Journal.start({ isDown: true })).settings);
 await site.kill('SIGTERM');
 const config = join(site.data, 'cluster.conf');
 appendFileSync(config, 'backup\n    interval_s = 1\n');
 removeHostPaths(site.data);
 await site.start();
 
-const set = { histories: [], level11: [], level12: [], level13, level14, level15 };
+const set = { histories: [], level11: [], level12: [], level13, level14, level15, level16 };
 async function write(tag) {
   set.histories.push(await writeHistory(site, tag));
   level13?.histories.push(await v13.writeHistory(site, level13.key, tag));
@@ -54,6 +58,11 @@ async function write(tag) {
   if (level15) {
     level15.features.push(await v15.writeFeatures(site, level15.key, tag));
     await v15.assertFeatures(site, level15.features.at(-1));
+  }
+  if (level16) {
+    level16.features.push(await v16.writeFeatures(site, key, tag));
+    await v16.assertFeatures(site, level16.features.at(-1));
+    level16.versions.push(await v16.writeVersions(site, tag));
   }
 }
 
@@ -87,5 +96,6 @@ if (level14) {
   v14.assertTableFormat(join(site.data, 'store1'));
   v14.assertInTables(join(cwd, 'backup/shard-0'), level14.features.at(-1));
 }
+if (level16) assert.ok(v16.hasArchiveMark(readRows(join(site.data, 'store1'))));
 archive(cwd, `${output}.tar.gz`);
 writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);

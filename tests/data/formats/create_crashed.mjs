@@ -14,14 +14,17 @@ import * as v12 from '../../lib/level12.mjs';
 import * as v13 from '../../lib/level13.mjs';
 import * as v14 from '../../lib/level14.mjs';
 import * as v15 from '../../lib/level15.mjs';
+import * as v16 from '../../lib/level16.mjs';
 import { assertCrashed, assertFeaturesUnapplied, hasLoggedFilter, Session } from '../../lib/old_data.mjs';
-import { archive, checkpointWritten, hasLevel } from './archive.mjs';
+import { archive, checkpointWritten, hasLevel, rowsWritten } from './archive.mjs';
 
 const [format, commit, replicas] = [Number(process.argv[2]), process.argv[3], Number(process.argv[4])];
 assert.ok(format >= 2 && [1, 3].includes(replicas), 'usage: PARLEY=OLD_BINARY node create_crashed.mjs FORMAT COMMIT 1|3');
 const output = fileURLToPath(new URL(`crashed-${commit}-${replicas}`, import.meta.url));
 
-const cluster = await Cluster.make({ edges: 1, routers: 1, replicas });
+// A webhook needs a push node.
+const env = hasLevel(16) ? { all: (await v16.Journal.start({ isDown: true })).settings } : {};
+const cluster = await Cluster.make({ edges: 1, routers: 1, replicas, push: hasLevel(16) ? 1 : 0, env });
 if (hasLevel(10)) appendFileSync(join(cluster.data, 'cluster.conf'), 'cold\n    dir = cold\n');
 if (hasLevel(11)) appendFileSync(join(cluster.data, 'cluster.conf'), 'media\n    dir = media\n    free_min_mib = 1\n');
 const level11 = hasLevel(11) ? { key: v11.makeKey(cluster.data), features: [] } : undefined;
@@ -29,13 +32,13 @@ const level12 = hasLevel(12) ? { key: level11.key, features: [] } : undefined;
 const level13 = hasLevel(13) ? { key: v13.addFamily(cluster.data), histories: [], features: [] } : undefined;
 const level14 = hasLevel(14) ? { key: v14.addPlan(cluster.data), features: [] } : undefined;
 const level15 = hasLevel(15) ? { key: level14.key, features: [] } : undefined;
+const level16 = hasLevel(16) ? { key: level11.key, features: [], versions: [] } : undefined;
 for (const name of cluster.names()) cluster.start(name);
 await cluster.wait();
 const stores = cluster.names('store');
 await sleep(5000); // lets the shard reach its highest level
 const ann = await Session.open(cluster, 'ann', 'laptop');
 
-const rowsWritten = () => sleep(2000); // a store keeps applied rows in memory for up to a second
 const acknowledged = [];
 let writes = 0;
 const write = (type, fields) => ann.request(type, { client_msg_id: `write-${++writes}`, ...fields });
@@ -70,6 +73,7 @@ if (level10) {
     level13?.histories.push(await v13.writeHistory(cluster, level13.key, tag));
   assert.ok((await offload(cluster)) > 0);
 }
+if (level16) level16.features = await v16.writeForDataSet(cluster, level16.key);
 if (level15) {
   level15.features = await v15.writeForDataSet(cluster, level15.key);
   level15.badMessage = await v15.writeBadMessage(cluster, 'old');
@@ -131,6 +135,11 @@ async function writeAndKill(store, newcomer) {
     level15.features.push({ ...(await v15.beginFeatures(cluster, level15.key, newcomer)), killed: store });
     await v15.assertFeatures(cluster, level15.features.at(-1));
   }
+  if (level16) {
+    level16.features.push({ ...(await v16.beginFeatures(cluster, level16.key, newcomer)), killed: store });
+    await v16.assertFeatures(cluster, level16.features.at(-1));
+    level16.versions.push({ ...(await v16.beginVersions(cluster, newcomer)), killed: store });
+  }
   level10?.features.push({ ...(await beginFeatures(cluster, newcomer)), killed: store });
   level11?.features.push({ ...(await v11.beginFeatures(cluster, level11.key, newcomer)), killed: store });
   const typo = await send({ chat }, 'A tpyo');
@@ -158,6 +167,10 @@ async function writeAndKill(store, newcomer) {
     burst.push(v13.continueFeatures(cluster, level13.features.at(-1)), v13.editHistory(cluster, history));
   }
   if (level14) burst.push(v14.continueFeatures(cluster, level14.features.at(-1)));
+  if (level16) {
+    burst.push(v16.continueFeatures(cluster, level16.features.at(-1)));
+    burst.push(v16.continueVersions(cluster, level16.versions.at(-1)));
+  }
   burst.push(send({ to: newcomer }, 'A new chat'), send({ to: 'bob' }, 'A long text. '.repeat(100)));
   for (const body of ['One', 'Two', 'Grüße, 你好, 👋']) burst.push(send({ chat }, body));
   await Promise.all(burst);
@@ -184,7 +197,7 @@ await cluster.stop({ quiet: true, keep: true });
 ann.close();
 
 const positions = assertCrashed(cluster.data, stores, acknowledged);
-const levels = { level10, level11, level12, level13, level14, level15 };
+const levels = { level10, level11, level12, level13, level14, level15, level16 };
 assertFeaturesUnapplied(cluster.data, levels);
 if (level14) for (const store of stores) v14.assertInTables(join(cluster.data, store), level14.features[0]);
 if (level15) for (const store of stores) v15.assertFindingStored(join(cluster.data, store), level15.badMessage);

@@ -5,13 +5,11 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Cluster, parley, sleep } from '../../lib/cluster.mjs';
+import { Cluster, parley } from '../../lib/cluster.mjs';
 import { caller } from '../../lib/level10.mjs';
 import { assertUndelivered, Session } from '../../lib/old_data.mjs';
-import { readRows } from '../../lib/rows.mjs';
-import { archive, removeHostPaths } from './archive.mjs';
+import { archive, onePerShard, removeHostPaths, rowsWritten } from './archive.mjs';
 
 assert.ok(process.argv[2], 'usage: PARLEY=OLD_BINARY node tests/data/formats/create_shards.mjs COMMIT');
 const output = fileURLToPath(new URL(`shards-${process.argv[2]}`, import.meta.url));
@@ -22,28 +20,13 @@ removeHostPaths(cluster.data); // the backup contains the config
 for (const name of cluster.names()) cluster.start(name);
 await cluster.wait();
 const stores = cluster.names('store');
-const rowsWritten = () => sleep(2000); // a store keeps applied rows in memory for up to a second
-
-// Calls create() until each shard has a row of this table for one of the returned IDs. Returns these two IDs.
-async function onePerShard(table, create) {
-  const ids = [];
-  for (;;) {
-    for (let i = 0; i < 3; i++) ids.push(await create(ids.length));
-    await rowsWritten();
-    const found = stores.map((store) => {
-      const keys = [...readRows(join(cluster.data, store)).keys()];
-      return ids.find((id) => keys.some((key) => key[0] === table && key.slice(3) === `default/${id}`));
-    });
-    if (found.every(Boolean)) return found;
-  }
-}
 
 const sessions = {};
-const users = await onePerShard('h', async (i) => {
+const users = await onePerShard(cluster, 'h', async (i) => {
   sessions[`user${i}`] = await Session.open(cluster, `user${i}`, 'laptop');
   return `user${i}`;
 });
-const groups = await onePerShard('c', async (i) => {
+const groups = await onePerShard(cluster, 'c', async (i) => {
   const fields = { client_msg_id: `group-${i}`, name: `Group ${i}`, members: [users[1]] };
   return (await sessions[users[0]].request('chat.create', fields)).chat;
 });
