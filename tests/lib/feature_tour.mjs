@@ -1,7 +1,7 @@
 // Sends the writes that ordinary load lacks, so that an upgrade test can compare the rows that two versions produce from
 // them. When a fix changes rows from a new level on, add the requests that it affects here.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { callApi } from './api.mjs';
 import { until } from './cluster.mjs';
@@ -28,8 +28,8 @@ export async function tourFeatures(cluster, phase) {
   }
   const refused = async (name, ...request) => assert.equal((await attempt(...request)).name, name, request[1]);
 
-  // Writes that merge from level 16 on. The previous release ignores the list, unless the request is strict.
-  const merge = (type, fields, ...changed) => call(`merging|${phase}`, type, { ...fields, changed, strict: false });
+  // Writes that change only the listed fields.
+  const merge = (type, fields, ...changed) => call(`merging|${phase}`, type, { ...fields, changed });
   await merge('settings', { hide_read: true }, 'hide_read');
   await merge('settings', { push: { locale: 'de' } }, 'push.locale');
   await merge('audience', { online: { to: 'nobody' } }, 'online');
@@ -162,7 +162,7 @@ export async function tourFeatures(cluster, phase) {
   const traveller = `traveller|${phase}`;
   for (const claims of [{ jti: randomUUID() }, { device: 'phone', jti: randomUUID() }, { iat: 1 }])
     (await logIn(cluster, cluster.token(traveller, claims), 'phone')).close();
-  spawnSync(cluster.binary, ['revoke', '--user', traveller, '--device', 'phone', '--data', cluster.data]);
+  execFileSync(cluster.binary, ['revoke', '--user', traveller, '--device', 'phone', '--data', cluster.data]);
 
   // An admin removes a reaction.
   const room = await call(owner, 'chat.create', { kind: 'group', name: phase, members: [member] });
@@ -171,9 +171,9 @@ export async function tourFeatures(cluster, phase) {
   await call(member, 'message.react', reaction);
   await call(owner, 'message.react', { ...reaction, off: true, user: member });
 
-  // From level 16 on, a mute does not replace a ban.
+  // A mute does not replace a ban.
   await call(owner, 'chat.ban', { chat: room.chat, user: guest });
-  await attempt(owner, 'chat.ban', { chat: room.chat, user: guest, mute: true });
+  await refused('conflict', owner, 'chat.ban', { chat: room.chat, user: guest, mute: true });
 
   // One notice stands for several posts, and a blocked user has written the last.
   const blocker = `blocker|${phase}`;
@@ -191,7 +191,7 @@ export async function tourFeatures(cluster, phase) {
   const doomed = await call(owner, 'chat.create', { kind: 'group', name: phase, members: [member] });
   await call(owner, 'chat.delete', { chat: doomed.chat });
 
-  // From level 16 on, former members learn of a ban, a conversion and a deletion, and a cleared chat ends.
+  // Former members learn of a ban, a conversion and a deletion, and a cleared chat ends.
   const { chat } = await call(owner, 'chat.create', {
     kind: 'group',
     name: phase,
@@ -203,7 +203,7 @@ export async function tourFeatures(cluster, phase) {
   await call(owner, 'chat.ban', { chat, user: traveller });
   await call(owner, 'chat.convert', { chat, channel: true });
   await call(admin, 'chat.leave', { chat });
-  await attempt(admin, 'chat.clear', { chat, seq: 1000 });
+  await call(admin, 'chat.clear', { chat, seq: 1000 });
   await call(owner, 'chat.delete', { chat });
-  await attempt(owner, 'chat.delete', { chat, forget: true });
+  await call(owner, 'chat.delete', { chat, forget: true });
 }

@@ -94,8 +94,7 @@ export class Backend {
 
   // Checks that both exports are equal and contain exactly these texts. The user's shard learns of a chat
   // asynchronously, so this first waits until the export stops changing.
-  // `compared` selects the part of an export that must be equal, and that is returned.
-  async assertExports(user, texts, compared = (data) => data) {
+  async assertExports(user, texts) {
     const textsOf = ({ messages }) => messages.flatMap(({ body }) => body ?? []).sort();
     let expected, actual;
     const agree = async () => {
@@ -106,8 +105,8 @@ export class Backend {
     };
     await until(`the export of ${user} is stable`, agree, undefined, () => JSON.stringify(expected));
     assert.deepEqual(textsOf(expected), [...texts].sort(), user);
-    assert.deepEqual(compared(actual), compared(expected), user);
-    return compared(actual);
+    assert.deepEqual(actual, expected, user);
+    return actual;
   }
 }
 

@@ -4,7 +4,7 @@
 // Each mix of versions runs for a while, during which leaders are killed, slots are moved and replicas are rebuilt.
 // Afterwards, histories and inboxes are compared with the recorded acks, and the replicas of each shard with each
 // other. Messages are also replied to, edited and deleted in each phase, while their readers are offline. Each phase
-// also uses the features of level10.mjs to level15.mjs.
+// also uses the features of level10.mjs to level16.mjs.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,6 +20,7 @@ import * as level12 from '../../lib/level12.mjs';
 import * as level13 from '../../lib/level13.mjs';
 import * as level14 from '../../lib/level14.mjs';
 import * as level15 from '../../lib/level15.mjs';
+import * as level16 from '../../lib/level16.mjs';
 import { Load } from '../../lib/load.mjs';
 import { MessageChanges } from '../../lib/message_changes.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
@@ -38,11 +39,14 @@ const histories13 = []; // like `histories`, with timed IDs and filter packs
 const features13 = [];
 const features14 = [];
 const features15 = [];
+const features16 = [];
+const webhookVersions = [];
 const begin = now();
 let cluster,
   key,
   familyKey,
   planKey,
+  journal,
   load,
   changes,
   replay,
@@ -255,6 +259,8 @@ async function assertFeaturesIntact() {
   for (const written of features13) await level13.assertFeatures(cluster, written);
   for (const written of features14) await level14.assertFeatures(cluster, written);
   for (const written of features15) await level15.assertFeatures(cluster, written);
+  for (const written of features16) await level16.assertFeatures(cluster, written);
+  for (const written of webhookVersions) await level16.assertDelivered(journal, written);
   await level11.assertOwnsStores(cluster);
 }
 
@@ -276,10 +282,14 @@ async function useFeatures(phase) {
     for (const begun of records.filter(({ isContinued }) => !isContinued)) await level.continueFeatures(cluster, begun);
     records.push(await level.beginFeatures(cluster, planKey, phase));
   }
+  for (const begun of features16.filter(({ isContinued }) => !isContinued))
+    await level16.finishFeatures(cluster, await level16.continueFeatures(cluster, begun));
+  features16.push(await level16.beginFeatures(cluster, key, phase));
+  webhookVersions.push(await level16.writeVersions(cluster, phase));
   await assertFeaturesIntact();
 }
 
-// Writes to the features of levels 11 to 15 again and again while action() runs. Returns the result of action().
+// Writes to the features of levels 11 to 16 again and again while action() runs. Returns the result of action().
 async function writeDuring(tag, action) {
   let running = true;
   async function write() {
@@ -289,6 +299,8 @@ async function writeDuring(tag, action) {
       features13.push(await level13.writeFeatures(cluster, familyKey, `${tag}${round}`));
       features14.push(await level14.writeFeatures(cluster, planKey, `${tag}${round}`));
       features15.push(await level15.writeFeatures(cluster, planKey, `${tag}${round}`));
+      features16.push(await level16.writeFeatures(cluster, key, `${tag}${round}`));
+      webhookVersions.push(await level16.writeVersions(cluster, `${tag}${round}`));
       await sleep(2000);
     }
   }
@@ -317,6 +329,7 @@ function step(name, go) {
 
 before(async () => {
   if (skip) return;
+  journal = await level16.Journal.start();
   cluster = await Cluster.make({
     shards: 2,
     replicas: 3,
@@ -324,7 +337,7 @@ before(async () => {
     edges: 2,
     push: 1,
     binary: previous,
-    env: { all: { STORE_FREE_MIN_MIB: 0 }, edge: { EDGE_DRAIN_MS: 2000 } },
+    env: { all: { STORE_FREE_MIN_MIB: 0, ...journal.settings }, edge: { EDGE_DRAIN_MS: 2000 } },
   });
   appendFileSync(
     join(cluster.data, 'cluster.conf'),

@@ -1,4 +1,4 @@
-// Follows an operator whose cluster is too old for a rolling upgrade: it runs release 1.4.0, or an unfinalized 1.5.0.
+// Follows an operator whose cluster is too old for a rolling upgrade: it runs release 1.5.0, or an unfinalized 2.0.0.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
@@ -11,11 +11,11 @@ import { stopAndCompareReplicas } from '../../lib/rows.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { numbers, version } from '../../lib/versions.mjs';
 
-const COMMIT = '5ab93400'; // 1.4.0
+const COMMIT = '0395aaea'; // 1.5.0
 const [older, previous] = [version(COMMIT), version('previous')];
 const skip = older.skip ?? previous.skip;
 
-// Starts a cluster of 1.4.0 under load.
+// Starts a cluster of 1.5.0 under load.
 async function startOlder(t) {
   const env = { edge: { EDGE_DRAIN_MS: 0 } };
   const cluster = await Cluster.up({ edges: 1, routers: 2, replicas: 3, push: 1, env, binary: older.binary });
@@ -73,13 +73,13 @@ async function assertUpgraded({ cluster, load }) {
   await load.check();
 }
 
-test('a cluster of 1.4.0 cannot roll to this release, and is upgraded by a full stop', { skip }, async (t) => {
+test('a cluster of 1.5.0 cannot roll to this release, and is upgraded by a full stop', { skip }, async (t) => {
   const site = await startOlder(t);
   const { cluster, load } = site;
-  const rejection = /event=hello_refused .*older than 1\.5\.0; stop all nodes/;
+  const rejection = /event=hello_refused .*older than 2\.0\.0; stop all nodes/;
 
   await t.test('roll refuses, and restarts no node', () =>
-    assertRollRefused(site, /a node runs a release before 1\.5\.0.*back up, stop all nodes/),
+    assertRollRefused(site, /a node runs a release before 2\.0\.0.*back up, stop all nodes/),
   );
 
   await t.test('a router of this release rejects the old nodes, which continue without it', async () => {
@@ -96,7 +96,7 @@ test('a cluster of 1.4.0 cannot roll to this release, and is upgraded by a full 
     await assertUpgradeLogged(cluster, LEVELS[COMMIT]);
   });
 
-  await t.test('a router of 1.4.0 is rejected, and a store of 1.4.0 refuses the data', async () => {
+  await t.test('a router of 1.5.0 is rejected, and a store of 1.5.0 refuses the data', async () => {
     load.talk();
     await restart(cluster, 'router2', older.binary);
     for (const store of cluster.names('store')) await cluster.logged(store, rejection);
@@ -114,12 +114,12 @@ test('a cluster of 1.4.0 cannot roll to this release, and is upgraded by a full 
   });
 });
 
-for (const [release, binary] of Object.entries({ '1.5.0': previous.binary, 'this release': parley })) {
-  test(`an unfinalized cluster of 1.5.0 rolls only after the finalize command of ${release}`, { skip }, async (t) => {
+for (const [release, binary] of Object.entries({ '2.0.0': previous.binary, 'this release': parley })) {
+  test(`an unfinalized cluster of 2.0.0 rolls only after the finalize command of ${release}`, { skip }, async (t) => {
     const site = await startOlder(t);
     const { cluster } = site;
     await rollTo(cluster, previous.binary);
-    await assertRollRefused(site, /the upgrade to 1\.5\.0 is not finalized; run `parley cluster finalize`/);
+    await assertRollRefused(site, /the upgrade to 2\.0\.0 is not finalized; run `parley cluster finalize`/);
     execFileSync(binary, ['cluster', 'finalize', '--data', cluster.data]);
     await command(cluster, 'cluster', 'check-upgrade');
     await rollTo(cluster, parley);
@@ -128,7 +128,7 @@ for (const [release, binary] of Object.entries({ '1.5.0': previous.binary, 'this
   });
 }
 
-test('an unfinalized cluster of 1.5.0 is also upgraded by a full stop', { skip }, async (t) => {
+test('an unfinalized cluster of 2.0.0 is also upgraded by a full stop', { skip }, async (t) => {
   const site = await startOlder(t);
   await rollTo(site.cluster, previous.binary);
   await restartAll(site.cluster);
@@ -137,8 +137,8 @@ test('an unfinalized cluster of 1.5.0 is also upgraded by a full stop', { skip }
 });
 
 for (const [release, binary, restarts] of [
-  ['1.4.0', older.binary, false],
-  ['1.5.0', previous.binary, true],
+  ['1.5.0', older.binary, false],
+  ['2.0.0', previous.binary, true],
 ]) {
   test(`the package ${restarts ? 'restarts' : 'does not restart'} a server of ${release}`, { skip }, async (t) => {
     const server = await startServer({ binary });

@@ -17,6 +17,7 @@ import * as level12 from '../../lib/level12.mjs';
 import * as level13 from '../../lib/level13.mjs';
 import * as level14 from '../../lib/level14.mjs';
 import * as level15 from '../../lib/level15.mjs';
+import * as level16 from '../../lib/level16.mjs';
 import { Load } from '../../lib/load.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
@@ -89,7 +90,7 @@ test('each version continues the cold history, streams, timers and keys of the o
   }
 });
 
-// Starts the previous version, and returns it with an API key for level11.mjs and level12.mjs.
+// Starts the previous version, and returns it with an API key for level11.mjs, level12.mjs and level16.mjs.
 async function startWithKey(t) {
   const server = await startServer({ ...options, binary: previous, settings: { MEDIA_FREE_MIN_MIB: 1 } });
   t.after(() => server.stop());
@@ -190,11 +191,50 @@ test('each version continues the clean-ups, channel votes and findings of the ot
   }
 });
 
-test('each version restores the polls, tenant rows, bans and channel votes in a backup of the other', {
-  skip,
-}, async (t) => {
+test('each version continues the annotations, ended chats, forwards and logins of the other', { skip }, async (t) => {
+  const { server, key } = await startWithKey(t);
+  const features = [];
+  for (const [i, change] of changesOf(server).entries()) {
+    features.push(await level16.beginFeatures(server, key, `round${i}`));
+    await change();
+    await level16.assertFeatures(server, features[i]);
+    await level16.finishFeatures(server, await level16.continueFeatures(server, features[i]));
+    for (const written of features) await level16.assertFeatures(server, written);
+  }
+});
+
+test('each version delivers the pending webhook versions of the other', { skip }, async (t) => {
+  const journal = await level16.Journal.start();
+  const { server } = await startWithPlan(t);
+  Object.assign(server.settings, journal.settings);
+  await server.restart();
+  for (const [i, change] of changesOf(server).entries()) {
+    journal.isDown = true;
+    const versions = await level16.beginVersions(server, `round${i}`);
+    await change();
+    await level16.continueVersions(server, versions);
+    journal.isDown = false;
+    await level16.assertDelivered(journal, versions);
+  }
+});
+
+test('each version keeps the pending retention periods of the other', { skip }, async (t) => {
+  const server = await startServer({ ...options, binary: previous, settings: level16.LONG_PERIODS });
+  t.after(() => server.stop());
+  await level16.assertPeriodsInEffect(join(server.data, 'store1'));
+  server.settings = level16.SHORTER_PERIODS;
+  await server.restart();
+  await level16.assertPeriodsPending(server);
+  for (const change of changesOf(server)) {
+    await change();
+    await level16.assertPeriodsPending(server);
+  }
+});
+
+test('each version restores the features of levels 14 to 16 in a backup of the other', { skip }, async (t) => {
   const { server, key } = await startWithPlan(t);
-  const [features14, features15] = [[], []];
+  const annotator = level11.makeKey(server.data, previous);
+  const [features14, features15, features16] = [[], [], []];
   for (const [writer, reader] of [
     [previous, parley],
     [parley, previous],
@@ -203,6 +243,7 @@ test('each version restores the polls, tenant rows, bans and channel votes in a 
     const tag = `round${features14.length}`;
     features14.push(await level14.writeFeatures(server, key, tag));
     features15.push(await level15.writeFeatures(server, key, tag));
+    features16.push(await level16.writeFeatures(server, annotator, tag));
     const [backup, data] = [join(tempDir('backup'), 'backup'), join(tempDir('restored'), 'data')];
     server.command('backup', '--to', backup);
     exec(reader, 'restore', backup, '--data', data);
@@ -210,6 +251,7 @@ test('each version restores the polls, tenant rows, bans and channel votes in a 
     t.after(() => restored.stop());
     for (const written of features14) await level14.assertFeatures(restored, written);
     for (const written of features15) await level15.assertFeatures(restored, written);
+    for (const written of features16) await level16.assertFeatures(restored, written);
     await restored.stop();
   }
 });

@@ -26,6 +26,7 @@ test('tokens from the command and the server of each version work with both', { 
   };
 
   const tokens = [old, parley].flatMap((binary) => [sign(binary, '--name', 'Zoë'), sign(binary, '--app', '--guest')]);
+  tokens.push(...[old, parley].map((binary) => sign(binary, '--agent', 'Helper')));
   const addAndUseTokens = async () => {
     for (const binary of [old, parley]) {
       const login = await call(null, 'account.code', { code: sign(binary, '--once'), client_msg_id: randomUUID() });
@@ -40,21 +41,4 @@ test('tokens from the command and the server of each version work with both', { 
     await server.restart();
     await addAndUseTokens();
   }
-});
-
-test('a delegated token works only after finalize, also with any audience', { skip: previous.skip }, async (t) => {
-  const server = await startServer({ binary: previous.binary, settings: { EDGE_TOKEN_AUDIENCE: '*' } });
-  t.after(() => server.stop());
-  const options = ['--agent', 'Helper', '--send', '--data', server.data];
-  const token = execFileSync(parley, ['token', 'ann', ...options], { encoding: 'utf8' }).trim();
-  const send = async () =>
-    (await server.call(token, 'send', { to: 'bob', body: 'hi', client_msg_id: randomUUID() })).frame;
-  assert.equal((await server.call(token, 'chats', {})).frame.name, 'unauthorized');
-  assert.equal((await send()).name, 'unauthorized');
-
-  server.binary = parley;
-  await server.restart();
-  assert.match((await send()).message, /finalize/);
-  server.command('cluster', 'finalize');
-  await server.until('the agent can send', async () => (await send()).type === 'ack');
 });
