@@ -109,7 +109,7 @@ static void on_state(void *arg, client_state state)
     }
 }
 
-/* Ends the session if the server is older than the oldest supported release, which added this feature. */
+/* Ends the session if the server lacks the newest feature that every supported server has. */
 static bool accept_server(parley *p, const Client__Welcome *welcome)
 {
     for (size_t i = 0; i < welcome->n_features; i++) {
@@ -118,7 +118,7 @@ static bool accept_server(parley *p, const Client__Welcome *welcome)
         }
     }
     client_session_refuse(p->session,
-                          "the server is too old for this SDK; upgrade it to 1.5.0 or later, and finalize the upgrade");
+                          "the server is too old for this SDK; upgrade it to 2.0.0 or later, and finalize the upgrade");
     return false;
 }
 

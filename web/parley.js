@@ -172,7 +172,9 @@ export class Parley extends EventTarget {
       set: (call, ms) => setTimeout(call, ms),
       clear: (timer) => clearTimeout(/** @type {number} */ (timer)),
     };
-    const session = new Session({ device, attempt, features: features ?? [], random: Math.random, wall: clock.wall });
+    // The server lists its features only for a client that declares one. Declaring `forget` enables nothing.
+    const declared = [...(features ?? []), 'forget'];
+    const session = new Session({ device, attempt, features: declared, random: Math.random, wall: clock.wall });
     this.#driver = new ConnectionDriver(session, {
       url,
       open: openSocket,

@@ -25,7 +25,8 @@ export function changedOf(type, fields) {
 }
 
 /**
- * Returns a request's fields together with the known values of the others. It has `push` only if the request does.
+ * Predicts the server's merge for the local view: returns a request's fields together with the known values of the
+ * others. The result has `push` only if the request does.
  * @param {string} type
  * @param {Fields} fields
  * @param {Fields} me

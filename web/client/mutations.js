@@ -2,7 +2,7 @@
 //
 //    write() -> outbox row -> session -> response or inbox entry, whichever arrives first
 import { backoff } from './backoff.js';
-import { changedOf, withKnown } from './changed_fields.js';
+import { changedOf } from './changed_fields.js';
 import { coverEnd, newestSeq } from './cleared.js';
 import { lengthOf } from './codec.js';
 import { fromStored, NOT_CONVERTED } from './conversions.js';
@@ -498,7 +498,7 @@ export class Mutations {
 
   /** @param {OutboxItem} item @param {Record<string, any>} fields @param {number} attempt */
   #transmit(item, fields, attempt) {
-    const { calls, cipher, uploads, threads, cache, clock } = this.#context;
+    const { calls, cipher, uploads, threads, clock } = this.#context;
     const id = WITH_CLIENT_MSG_ID.has(item.type) ? { clientMsgId: item.id } : {};
     const predecessor = this.outbox.predecessorOf(item);
     let key = 0;
@@ -515,13 +515,7 @@ export class Mutations {
       else if (mayLackRoot) this.#redirect(item, frame, attempt);
       else this.#finish(item, frame);
     };
-    const request = {
-      ...withKnown(item.type, fields, cache.me([]), clock.wall()),
-      changed: changedOf(item.type, fields),
-      type: item.type,
-      ...id,
-      predecessor,
-    };
+    const request = { ...fields, changed: changedOf(item.type, fields), type: item.type, ...id, predecessor };
     const ageMs = Math.max(0, clock.wall() - item.atMs);
     key = calls.request(request, { answer, attempts: this.outbox.attemptsOf(item), ageMs });
     // Record the request key only if the item is still in flight. The session may already have rejected it

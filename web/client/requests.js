@@ -36,12 +36,12 @@ const DOWNLOAD_MS = 10000; // the time to allow for a large response, whose prog
 const FEW_CHATS = 4; // `heads` for more chats has a large response
 const INTERRUPTED = { type: 'error', name: 'unavailable', retry: 'same' }; // ends a follower when the connection is lost
 
-/** Returns the feature without which the server would ignore a field of the request. @param {Frame} frame */
-const featureOf = ({ type, forget }) => (type === 'chat.delete' && forget ? 'forget' : undefined);
+/** Returns the request's field that a server without the feature `forget` would ignore. @param {Frame} frame */
+const newFieldOf = ({ changed, forget }) => (changed?.length ? 'changed' : forget && 'forget');
 
 /** @param {Request} request */
 const needsWelcome = ({ frame, bytes }) =>
-  bytes > EARLY_BYTES || featureOf(frame) || frame.type === 'refresh' || Boolean(frame.predecessor);
+  bytes > EARLY_BYTES || newFieldOf(frame) || frame.type === 'refresh' || Boolean(frame.predecessor);
 
 /** @param {Request} request */
 const hasSlowResponse = ({ frame }) => SLOW_RESPONSE.has(frame.type) || frame.chats?.length > FEW_CHATS;
@@ -54,8 +54,8 @@ export class Requests {
   /** @type {Record<string, number>} The end of each pause, by request type or ALL_TYPES. */
   #pauses = {};
   frameBytes = 512 * 1024; // maximum frame size; the server's `welcome` frame replaces this default
-  /** @type {string[] | undefined} The features of the edge, which can differ after each reconnect. */
-  features;
+  /** @type {string[]} The features of the edge, which can differ after each reconnect. */
+  features = [];
   #rate = Infinity; // allowed rate, in ordinary messages per millisecond
   #burst = 0;
   #refilledAt = 0; // time at which the server's token bucket is full again
@@ -185,9 +185,10 @@ export class Requests {
         this.#refuse(request, `the request has ${request.bytes} bytes; the limit is ${this.frameBytes}`);
         continue;
       }
-      const feature = featureOf(request.frame);
-      if (feature && this.features?.includes(feature) === false) {
-        this.#refuse(request, `the server must be upgraded to support ${feature}`, { name: 'unsupported', code: 303 });
+      const field = newFieldOf(request.frame);
+      if (field && !this.features.includes('forget')) {
+        const message = `the server does not support the field ${field}; upgrade it, and run \`parley cluster finalize\``;
+        this.#refuse(request, message, { name: 'unsupported', code: 303 });
         continue;
       }
       if (this.#admittedAt(request) > now) return; // later requests wait too, to preserve the order

@@ -22,8 +22,8 @@ import { Watchdog } from './watchdog.js';
 
 // The default error message for a failed connection. Browsers hide the actual reason from scripts; Node reports it.
 const NO_REASON = 'cannot connect to the server; see the browser console for the reason';
-const REQUIRED_FEATURE = 'remove_reactions'; // implies all features of the oldest supported release
-const TOO_OLD = 'the server is too old for this SDK; upgrade it to 1.5.0 or later, and finalize the upgrade';
+const REQUIRED_FEATURE = 'remove_reactions'; // the newest feature that every supported server has
+const TOO_OLD = 'the server is too old for this SDK; upgrade it to 2.0.0 or later, and finalize the upgrade';
 const BACKOFF_BASE_MS = 200;
 const BACKOFF_CAP_MS = 10000;
 export const STEADY_MS = 5000; // a connection that lasts this long resets the backoff
@@ -378,8 +378,7 @@ export class Session {
   #handle(frame, now, isProbed) {
     switch (frame.type) {
       case 'welcome':
-        // The server lists its features only for a client that declares some.
-        if (this.#features.length > 0 && !frame.features?.includes(REQUIRED_FEATURE))
+        if (!frame.features?.includes(REQUIRED_FEATURE))
           return this.refuse({ name: 'unsupported', message: TOO_OLD, code: 303 });
         this.#requests.features = frame.features;
         return this.online ? this.#welcomeAgain(frame, now) : this.#welcome(frame, now);

@@ -10,9 +10,7 @@ import { avatarDataUrl, LARGE_AVATAR, pickImage, SMALL_AVATAR } from '../media/s
  * @param {string} [largeAvatar]
  */
 async function save(model, avatar, largeAvatar) {
-  // Until its upgrade is finalized, a server ignores `changed` and replaces all fields.
-  const { locale, zone } = await model.client.request('card', { user: model.me });
-  await model.client.request('card.set', { avatar, largeAvatar, locale, zone, changed: ['avatar'] });
+  await model.client.request('card.set', { avatar, largeAvatar, changed: ['avatar'] });
   applyAvatar(model, model.me, avatar, largeAvatar);
 }
 /** @param {Model} model */

@@ -22,8 +22,7 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
     val encrypted = EncryptedChats(context, rows)
     var settings = Settings(rows.child("settings"))
     val all: Collection<ChatRecord> get() = records.values
-    val currentStatus get() = if (status.untilMs in 1..context.serverMs) Status() else status
-    val isInvisible get() = currentStatus.show == StatusShow.INVISIBLE
+    val isInvisible get() = status.show == StatusShow.INVISIBLE && status.untilMs !in 1..context.serverMs
 
     init {
         for ((key, row) in rows) {

@@ -74,7 +74,7 @@ internal class Outbox(
     /** Returns a deep copy of the frame that survives storage unchanged, with an idempotency key and target IDs. */
     fun frameOf(request: Request<*>): Json {
         val copy = checkNotNull(decode(encodeFrame(request.frame)))
-        val frame = copy.withChangedFields(cache).withTargetIds(cache, session.era)
+        val frame = copy.withChangedFields().withTargetIds(cache, session.era)
         if (!request.hasIdempotencyKey) return frame
         return frame.patch("client_msg_id" to frame.string("client_msg_id").ifEmpty { newMessageId(context.serverMs) })
     }

@@ -68,8 +68,12 @@ internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val d
     /** Such a message fails instead of being retried, because its predecessor may be rejected. */
     val follows = frame["predecessor"] != null
 
-    /** The feature that the server must have, because it would otherwise ignore a field. */
-    val feature = "forget".takeIf { frame["type"] == "chat.delete" && frame.bool("forget") }
+    /** The request's field that a server without the feature `forget` would ignore. */
+    val newField = when {
+        !(frame["changed"] as? List<*>).isNullOrEmpty() -> "changed"
+        frame.bool("forget") -> "forget"
+        else -> null
+    }
     val isSlow = frame["type"] in SLOW_RESPONSE || (frame["chats"] as? List<*>).orEmpty().size > FEW_CHATS
 }
 
@@ -191,7 +195,7 @@ internal class Requests(
                     wakeAt(pauseEnd)
                     continue
                 }
-                if (isEarly && (call.bytes > EARLY_BYTES || call.follows || call.feature != null)) return
+                if (isEarly && (call.bytes > EARLY_BYTES || call.follows || call.newField != null)) return
                 if (!admit(call, limits)) return // later requests wait too, to preserve the order
                 free--
                 call.tries++
@@ -227,8 +231,10 @@ internal class Requests(
 
             limit in 1..<size -> ClientException(ErrorKind.TOO_BIG, "the request has $size bytes; the limit is $limit")
 
-            call.feature != null && features?.contains(call.feature) == false ->
-                ClientException(ErrorKind.UNSUPPORTED, "the server must be upgraded to support ${call.feature}")
+            call.newField != null && features?.contains("forget") == false -> ClientException(
+                ErrorKind.UNSUPPORTED,
+                "the server does not support the field ${call.newField}; upgrade it, and run `parley cluster finalize`",
+            )
 
             call.origin == Origin.PLAIN -> gate.refusal(call.frame)
 

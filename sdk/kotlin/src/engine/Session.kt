@@ -3,8 +3,8 @@ package parley.engine
 import parley.*
 
 private val FEATURES = listOf("state", "edits", "requests", "channels", "events", "streams", "previews", "backlog")
-private const val REQUIRED_FEATURE = "remove_reactions" // implies all features of the oldest supported release
-private const val TOO_OLD = "the server is too old for this SDK; upgrade it to 1.5.0 or later, and finalize the upgrade"
+private const val REQUIRED_FEATURE = "remove_reactions" // the newest feature that every supported server has
+private const val TOO_OLD = "the server is too old for this SDK; upgrade it to 2.0.0 or later, and finalize the upgrade"
 private const val TOKEN_MS = 30_000L // timeout of the token callback
 private const val WELCOME_MS = 10_000L
 private const val DISK_FULL_MS = 120_000L // a server with a full disk delays `welcome` until there is space

@@ -61,8 +61,8 @@ final class Cache {
   var settings = Settings();
   var _status = Status();
 
-  Status get currentStatus => _status.untilMs == 0 || _status.untilMs > _context.serverMs ? _status : Status();
-  bool get isInvisible => currentStatus.show == StatusShow.invisible;
+  bool get isInvisible =>
+      _status.show == StatusShow.invisible && (_status.untilMs == 0 || _status.untilMs > _context.serverMs);
 
   Iterable<ChatRecord> get all => _records.values;
   ChatRecord? operator [](Object? id) => _records[id];

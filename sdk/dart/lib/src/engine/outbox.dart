@@ -116,7 +116,7 @@ final class Outbox {
     if (request.hasIdempotencyKey && (frame['client_msg_id'] ?? '') == '') {
       frame['client_msg_id'] = newMessageId(_context.serverMs);
     }
-    return withTargetIds(withChangedFields(frame, _cache), _cache, _session.era);
+    return withTargetIds(withChangedFields(frame), _cache, _session.era);
   }
 
   void add(

@@ -77,8 +77,12 @@ final class Call {
   /// Such a message fails instead of being retried, because its predecessor may be rejected.
   bool get _follows => _frame['predecessor'] != null;
 
-  /// The feature that the server must have, because it would otherwise ignore a field.
-  String? get _feature => _frame['type'] == 'chat.delete' && _frame['forget'] == true ? 'forget' : null;
+  /// The request's field that a server without the feature `forget` would ignore.
+  String? get _newField => switch (_frame) {
+    {'changed': [_, ...]} => 'changed',
+    {'forget': true} => 'forget',
+    _ => null,
+  };
   bool get _isSlow => slowResponse.contains(_frame['type']) || (_frame['chats'] as List? ?? []).length > _fewChats;
 }
 
@@ -221,7 +225,7 @@ final class Requests {
           _wakeAt(end);
           continue;
         }
-        if (_isEarly && (call._bytes > _earlyBytes || call._follows || call._feature != null)) return;
+        if (_isEarly && (call._bytes > _earlyBytes || call._follows || call._newField != null)) return;
         if (!_admit(call, limits)) return; // later requests wait too, to preserve the order
         free--;
         call.tries++;
@@ -257,8 +261,9 @@ final class Requests {
     if (_limits?.frameBytes case final limit? when limit > 0 && call._bytes > limit) {
       return ClientException(ErrorKind.tooBig, 'the request has ${call._bytes} bytes; the limit is $limit');
     }
-    if (call._feature case final feature? when _features?.contains(feature) == false) {
-      return ClientException(ErrorKind.unsupported, 'the server must be upgraded to support $feature');
+    if (call._newField case final field? when _features?.contains('forget') == false) {
+      final message = 'the server does not support the field $field; upgrade it, and run `parley cluster finalize`';
+      return ClientException(ErrorKind.unsupported, message);
     }
     return call._origin == Origin.plain ? _gate.refusal(call._frame) : null;
   }

@@ -12,7 +12,7 @@ import 'tenant.dart';
 import 'watchdog.dart';
 
 const _features = ['state', 'edits', 'requests', 'channels', 'events', 'streams', 'previews', 'backlog'];
-const _requiredFeature = 'remove_reactions'; // a server with it has all those of the oldest supported release
+const _requiredFeature = 'remove_reactions'; // the newest feature that every supported server has
 const _tokenMs = 30000; // timeout of the token callback
 const _welcomeMs = 10000;
 const _diskFullMs = 120000; // a server with a full disk delays `welcome` until there is space
@@ -27,7 +27,7 @@ const _idleMinMs = 20000, _idleMaxMs = 300000;
 const _noResponse = ClientException(ErrorKind.offline, 'the server does not respond');
 const _tooOld = ClientException(
   ErrorKind.unsupported,
-  'the server is too old for this SDK; upgrade it to 1.5.0 or later, and finalize the upgrade',
+  'the server is too old for this SDK; upgrade it to 2.0.0 or later, and finalize the upgrade',
 );
 
 enum _Phase { closed, token, opening, greeting, online, waiting }

@@ -16,8 +16,8 @@ from .._transport import Transport, error_of
 from ._tenant import Tenant
 
 POLL_S = 25
-_REQUIRED_FEATURE = "remove_reactions"  # implies all features of the oldest supported release
-_TOO_OLD = "the server is too old for this SDK; upgrade it to 1.5.0 or later, and finalize the upgrade"
+_REQUIRED_FEATURE = "remove_reactions"  # the newest feature that every supported server has
+_TOO_OLD = "the server is too old for this SDK; upgrade it to 2.0.0 or later, and finalize the upgrade"
 _NEW_SESSION_PAUSE_S = 0.25
 
 

@@ -49,8 +49,7 @@ final class Cache {
     }
   }
 
-  var currentStatus: Status { status.untilMs == 0 || status.untilMs > context.serverMs ? status : Status() }
-  var isInvisible: Bool { currentStatus.show == .invisible }
+  var isInvisible: Bool { status.show == .invisible && (status.untilMs == 0 || status.untilMs > context.serverMs) }
   var all: [ChatRecord] { Array(records.values) }
 
   var index: Index {

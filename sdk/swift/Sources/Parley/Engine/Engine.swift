@@ -121,7 +121,7 @@ final class Engine: SessionDelegate {
 
   /// Sends a request of the application without storing it.
   func request(_ frame: JSONObject, timeoutMs: Int, reply: @escaping Reply<JSONObject>) -> Call {
-    let identified = withTargetIds(cache.withChangedFields(frame), cache, era: session.era)
+    let identified = withTargetIds(withChangedFields(frame), cache, era: session.era)
     let calledMs = context.serverMs
     let lastItem = outbox.lastNumber
     let call = session.requests.add(identified, timeoutMs: timeoutMs) { [unowned self] in

@@ -103,7 +103,7 @@ final class Outbox {
     _ frame: JSONObject, keepsMentions: Bool = false, shared: Bool = false, files: [StoredFile] = [],
     createdMs: Int? = nil, clearsAll: Bool = false, reply: @escaping Reply<JSONObject>
   ) {
-    let frame = withTargetIds(cache.withChangedFields(frame), cache, era: session.era)
+    let frame = withTargetIds(withChangedFields(frame), cache, era: session.era)
     let item = newItem([
       "frame": frame, "keeps_mentions": keepsMentions, "shared": shared, "files": files,
       "created_ms": createdMs ?? context.serverMs,

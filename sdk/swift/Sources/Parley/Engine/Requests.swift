@@ -64,8 +64,12 @@ final class Call {
   /// Such a message fails instead of being retried, because its predecessor may be rejected.
   fileprivate var follows: Bool { frame["predecessor"] != nil }
 
-  /// The feature that the server must have, because it would otherwise ignore a field.
-  fileprivate var feature: String? { frame.type == "chat.delete" && frame["forget"] == true ? "forget" : nil }
+  /// The request's field that a server without the feature `forget` would ignore.
+  fileprivate var newField: String? {
+    let changed: [String] = frame.get("changed", or: [])
+    if !changed.isEmpty { return "changed" }
+    return frame["forget"] == true ? "forget" : nil
+  }
 
   fileprivate var isSlow: Bool { slowResponse.contains(frame.type) || HeadsRequest(json: frame).chats.count > fewChats }
 }
@@ -199,7 +203,7 @@ final class Requests {
           wake(at: pauseEnd)
           continue
         }
-        if isEarly, call.bytes > earlyBytes || call.follows || call.feature != nil { return }
+        if isEarly, call.bytes > earlyBytes || call.follows || call.newField != nil { return }
         guard admit(call, limits) else { return }  // later requests wait too, to preserve the order
         free -= 1
         call.tries += 1
@@ -237,8 +241,9 @@ final class Requests {
     if let limit = limits?.frameBytes, limit > 0, call.bytes > limit {
       return ParleyError(.tooBig, "the request has \(call.bytes) bytes; the limit is \(limit)")
     }
-    if let feature = call.feature, session.lacks(feature) {
-      return ParleyError(.unsupported, "the server must be upgraded to support \(feature)")
+    if let field = call.newField, session.lacks("forget") {
+      let message = "the server does not support the field \(field); upgrade it, and run `parley cluster finalize`"
+      return ParleyError(.unsupported, message)
     }
     if call.gate == .refused { return .cannotEncrypt }
     return call.gate == .plaintext ? session.delegate.refusal(call.frame) : nil

@@ -1,8 +1,8 @@
 import Foundation
 
 private let features = ["state", "edits", "requests", "channels", "events", "streams", "previews", "backlog"]
-private let requiredFeature = "remove_reactions"  // implies all features of the oldest supported release
-private let tooOld = "the server is too old for this SDK; upgrade it to 1.5.0 or later, and finalize the upgrade"
+private let requiredFeature = "remove_reactions"  // the newest feature that every supported server has
+private let tooOld = "the server is too old for this SDK; upgrade it to 2.0.0 or later, and finalize the upgrade"
 private let tokenMs = 30_000  // timeout of the token callback
 private let welcomeMs = 10_000
 private let diskFullMs = 120_000  // a server with a full disk delays `welcome` until there is space
