@@ -26,8 +26,6 @@ const kotlin = ({ name, doc, types }) => `/** ${doc} */\ninternal val ${name} = 
 const swift = ({ name, doc, types }) =>
   `/// ${doc}\nlet ${camel(name.toLowerCase())}: Set<String> = [${list(types, '  "%"')}]`;
 /** @type {Format} */
-const python = ({ name, doc, types }) => `# ${doc}\n${name} = {${list(types, '    "%"')}}`;
-/** @type {Format} */
 const c = ({ name, doc, types }) => {
   const constants = types.map((type) => type.replace('.', '_').toUpperCase());
   const body = list(constants, '    CLIENT__REQUEST__BODY_%');
@@ -40,16 +38,12 @@ const file = (...paragraphs) => `${paragraphs.join('\n\n')}\n`;
 /** Returns the content of each file, by its path in the repository. */
 export function generateRequestTraits() {
   const native = readTraits(...ENGINE, 'WITH_CONTENT');
-  const web = readTraits(...ENGINE, 'WITH_CLIENT_MSG_ID', 'PUBLIC_WITH_TENANT');
+  const web = readTraits(...ENGINE, 'WITH_CLIENT_MSG_ID');
   return {
     'web/client/request_traits.js': file(`// ${NOTICE}`, ...web.map(javascript)),
     'sdk/dart/lib/src/engine/request_traits.g.dart': file(`// ${NOTICE}`, ...native.map(dart)),
     'sdk/kotlin/src/engine/RequestTraits.g.kt': file(`// ${NOTICE}\npackage parley.engine`, ...native.map(kotlin)),
     'sdk/swift/Sources/Parley/Engine/RequestTraits.g.swift': file(`// ${NOTICE}`, ...native.map(swift)),
-    'sdk/python/src/parley_server/_generated/request_traits.py': file(
-      `# ${NOTICE}\n"""Sets of request types."""`,
-      ...readTraits('PUBLIC_WITH_TENANT').map(python),
-    ),
     'client/request_traits.h': file(
       `/* ${NOTICE} */\n#ifndef CLIENT_REQUEST_TRAITS_H\n#define CLIENT_REQUEST_TRAITS_H`,
       '#include "client.pb-c.h"',

@@ -266,14 +266,35 @@ test('an unknown field or option is rejected, and the request tells the server s
   assert.deepEqual(bodies, [{ limt: 1, strict: true }]);
 });
 
-test('a strict request has no field that release 1.5.0 would reject', async (t) => {
+test('a strict request may have a whole ack in `forward`, an unneeded ID, and its own tenant', async (t) => {
   const { backend, bodies } = await proxy(t, [pass]);
   const ack = await backend.call('send', { to: 'ann', body: 'Hi' });
-  await backend.call('send', { to: 'bob', forward: ack });
-  assert.deepEqual(bodies.at(-1).forward, { chat: ack.chat, seq: ack.seq, message_id: ack.messageId });
-  await backend.call('chats', { tenant: 'default', clientMsgId: 'a' });
-  assert.deepEqual(bodies.slice(-2), [{ tenant: 'default', strict: false }, { strict: true }]);
+  const { chat, seq } = await backend.call('send', { to: 'bob', forward: ack });
+  const { messages } = await backend.call('history', { chat, around: seq, limit: 1 });
+  assert.equal(messages[0].body, 'Hi');
+  await backend.call('send', { to: 'cat', forward: messages[0] });
+  bodies.length = 0;
+  await backend.tenant('default').call('chats', { clientMsgId: 'a' });
+  assert.deepEqual(bodies, [{ tenant: 'default', client_msg_id: 'a', strict: true }]);
   await assert.rejects(backend.call('chats', { tenant: 'other' }), { name: 'denied' });
+});
+
+test('a request with `changed` is sent only once the upgrade is known to be finalized', async (t) => {
+  const paths = [];
+  let features = ['moderated'];
+  t.mock.method(globalThis, 'fetch', async (url) => {
+    paths.push(url.split('/').at(-1));
+    return Response.json(url.endsWith('ping') ? { type: 'pong', key_features: features } : { type: 'done' });
+  });
+  const backend = new Backend({ url: real.url, key, strict: false });
+  for (const fields of [{ requests: true }, { changed: ['requests'] }])
+    await assert.rejects(backend.call('settings', fields), { name: 'unsupported', message: /finalize/ });
+  await backend.call('status', {});
+  assert.deepEqual(paths.splice(0), ['ping', 'ping', 'status']);
+  features = ['moderated', 'erase_chats'];
+  await backend.call('settings', { requests: true });
+  await backend.tenant('default').call('card.set', { locale: 'de' });
+  assert.deepEqual(paths, ['ping', 'settings', 'card.set']);
 });
 
 test('a field that confines a request must have a value, even with strict: false', async (t) => {

@@ -95,11 +95,3 @@ export const WITH_CLIENT_MSG_ID = new Set([
   'message.react',
   'send',
 ]);
-
-/** The server ignores the API key of these requests, so only their field selects the tenant. */
-export const PUBLIC_WITH_TENANT = new Set([
-  'account.create',
-  'account.login',
-  'chat.preview',
-  'push.remove',
-]);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { readModels } from './sdk_models.mjs';
 
 /**
- * @typedef {{type: string, isRead: boolean, isPublic: boolean, fields: string[]}} Row
+ * @typedef {{type: string, isRead: boolean, fields: string[]}} Row
  * @typedef {{doc: string, matches: (row: Row) => boolean, also?: string[]}} Rule `also` lists the types for which the
  *   server's table has no column.
  * @typedef {{name: string, doc: string, types: string[]}} Trait
@@ -34,10 +34,6 @@ const RULES = {
     matches: ({ fields }) => fields.includes('chat') && fields.includes('body'),
     also: ['stream.append', 'upload'],
   },
-  PUBLIC_WITH_TENANT: {
-    doc: 'The server ignores the API key of these requests, so only their field selects the tenant.',
-    matches: ({ isPublic, fields }) => isPublic && fields.includes('tenant'),
-  },
 };
 
 /** @returns {Row[]} */
@@ -45,14 +41,9 @@ export function readRows() {
   const table = readFileSync(new URL('../../../edge/auth/request_types.h', import.meta.url), 'utf8');
   return readModels().requests.map(({ type, fields }) => {
     const row = new RegExp(`X\\(\\w+, ${type.replace('.', '_')},[^"]+`).exec(table)?.[0] ?? '';
-    const [, , , , requestClass, flags] = row.replace(/[\s\\]/g, '').split(',');
+    const [, , , , requestClass] = row.replace(/[\s\\]/g, '').split(',');
     if (!/^(READ|WRITE|CONNECTION)$/.test(requestClass)) throw new Error(`request_types.h has no class for ${type}`);
-    return {
-      type,
-      isRead: requestClass === 'READ',
-      isPublic: flags.includes('EDGE_REQUEST_PUBLIC'),
-      fields: fields.map(({ key }) => key),
-    };
+    return { type, isRead: requestClass === 'READ', fields: fields.map(({ key }) => key) };
   });
 }
 

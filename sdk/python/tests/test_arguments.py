@@ -71,7 +71,7 @@ def test_other_numbers_stay_numbers(connect):
     client.request("settings", as_=0, push={"quiet": [{"from": 1, "to": 2}]}, metadata={"user": 1}, after=1)
     push = {"quiet": [{"from": 1, "to": 2}]}
     others = {"changed": ["push.quiet"], "strict": True}
-    assert proxy.bodies == [{"as": "0", "push": push, "metadata": {"user": 1}, "after": 1, **others}]
+    assert proxy.bodies[-1] == {"as": "0", "push": push, "metadata": {"user": 1}, "after": 1, **others}
 
 
 def test_a_write_changes_only_the_given_fields(backend):

@@ -25,7 +25,9 @@ def test_every_request_of_the_server_has_a_method(connect, server):
     client = connect(proxy := Proxy({}))
     for path in paths:
         getattr(client, path.removeprefix("/v1/").replace(".", "_"))()
-    assert [request.url.path for request in proxy.requests] == paths
+    sent = [request.url.path for request in proxy.requests]
+    sent.remove("/v1/ping")  # the first request with `changed` follows one
+    assert sent == paths
 
 
 def test_a_send_whose_response_is_lost_is_stored_once(connect, chat):
@@ -85,14 +87,25 @@ def test_a_request_is_strict_unless_the_caller_opts_out(connect):
         connect(strict=False).request("chats", limt=1)
 
 
-def test_a_strict_request_has_no_field_that_release_1_5_0_would_reject(connect):
+def test_a_strict_request_may_have_a_whole_ack_an_unneeded_id_and_its_own_tenant(connect):
     client = connect(proxy := Proxy(forward))
-    ack = client.send(to="ann", body="Hi")
-    client.send(to="bob", forward=ack)
-    client.request("chats", tenant="default", client_msg_id="a")
-    _, forwarded, ping, chats = proxy.bodies
-    assert set(forwarded["forward"]) == {"chat", "seq", "message_id"}
-    assert [ping, chats] == [{"tenant": "default", "strict": False}, {"strict": True}]
+    sent = client.send(to="bob", forward=client.send(to="ann", body="Hi"))
+    assert client.history(chat=sent["chat"], around=sent["seq"], limit=1)["messages"][0]["body"] == "Hi"
+    client.tenant("default").request("chats", client_msg_id="a")
+    assert proxy.bodies[3:] == [{"tenant": "default", "client_msg_id": "a", "strict": True}]
+
+
+def test_a_request_with_changed_is_sent_only_once_the_upgrade_is_known_to_be_finalized(connect):
+    before, after = ({"type": "pong", "key_features": ["moderated", *more]} for more in ([], ["erase_chats"]))
+    client = connect(proxy := Proxy(before, before, {}, after, {}), strict=False)
+    for fields in ({"requests": True}, {"changed": ["requests"]}):
+        with pytest.raises(ParleyError, match=r"^unsupported: .*finalize"):
+            client.request("settings", **fields)
+    client.request("status")
+    client.request("settings", requests=True)
+    client.tenant("default").request("card.set", locale="de")
+    types = [request.url.path.removeprefix("/v1/") for request in proxy.requests]
+    assert types == ["ping", "ping", "status", "ping", "settings", "card.set"]
 
 
 def test_an_argument_that_cannot_be_sent_is_named(connect):

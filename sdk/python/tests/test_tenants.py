@@ -29,8 +29,7 @@ def chats_of(backend):
 
 def test_every_call_acts_on_the_tenant(site, connect, family, request):
     name = f"org-calls-{request.node.callspec.id}"
-    proxy = Proxy(forward)
-    backend = connect(proxy, url=site.url, key=site.family)
+    backend = connect(url=site.url, key=site.family)
     with family.tenant(name) as view:
         assert chats_of(view) == []
     tenant = backend.tenant(name)
@@ -41,7 +40,6 @@ def test_every_call_acts_on_the_tenant(site, connect, family, request):
     tenant.stream(iter(["one ", "two"]), chat=chat)
     assert next(tenant.iter_history(chat=chat))["body"] == "one two"
     assert chats_of(backend.tenant("org-empty")) == []
-    assert [sent.url.path for sent in proxy.requests].count("/v1/ping") == 1
     with pickle.loads(pickle.dumps(family)) as copy:
         assert chats_of(copy.tenant(name)) == [chat]
 
@@ -72,7 +70,7 @@ def test_a_key_never_acts_on_another_tenant_than_the_named_one(site, connect):
             backend.erase_tenant(name, confirm=True)
         with pytest.raises(ParleyError, match="denied"):
             backend.tenant(name).user_erase(user="ann")
-        assert {sent.url.path for sent in proxy.requests} == {"/v1/ping"}
+        assert [sent.url.path for sent in proxy.requests] == ["/v1/ping", "/v1/user.erase"]
     own = connect(url=site.url, key=site.key).tenant("default")
     own.chats(strict=True)
     with pytest.raises(ParleyError, match="invalid"):
@@ -82,11 +80,11 @@ def test_a_key_never_acts_on_another_tenant_than_the_named_one(site, connect):
             own.tenant(name)
 
 
-def test_an_older_server_gets_only_a_ping(connect):
+def test_an_erasure_without_an_api_key_sends_only_a_strict_ping(connect):
     proxy = Proxy({"type": "pong"})
     with pytest.raises(ParleyError, match="unsupported"):
-        connect(proxy).erase_tenant("org-1", confirm=True)
-    assert proxy.bodies == [{"tenant": "org-1", "strict": False}]
+        connect(proxy, strict=False).erase_tenant("org-1", confirm=True)
+    assert proxy.bodies == [{"tenant": "org-1", "strict": True}]
 
 
 def test_a_tenant_is_erased_despite_a_rate_limit(site, connect, family, request):
@@ -96,7 +94,7 @@ def test_a_tenant_is_erased_despite_a_rate_limit(site, connect, family, request)
         family.tenant(tenant).report(as_="bob", chat=sent["chat"], seq=sent["seq"])
     until(lambda: family.tenant(name).chats(as_="bob").get("chats"))
     limited = {"type": "error", "name": "rate_limited", "after_ms": 1}  # `request` does not retry this one
-    backend = connect(Proxy(forward, forward, limited, forward), url=site.url, key=site.family)
+    backend = connect(Proxy(forward, limited, forward), url=site.url, key=site.family)
     with pytest.raises(ValueError, match="confirm"):
         backend.erase_tenant(name, confirm="no")
     progress = []
@@ -125,7 +123,7 @@ def test_an_erasure_lifts_only_its_own_suspension(site, connect, family, request
 
 
 def test_a_server_that_cannot_suspend_still_erases(site, connect, request):
-    proxy = Proxy(forward, forward, {"type": "error", "name": "invalid"}, forward)
+    proxy = Proxy(forward, {"type": "error", "name": "invalid"}, forward)
     connect(proxy, url=site.url, key=site.family).erase_tenant(f"org-old-{request.node.callspec.id}", confirm=True)
     assert [sent.url.path for sent in proxy.requests].count("/v1/tenant.suspend") == 1
 
@@ -133,8 +131,8 @@ def test_a_server_that_cannot_suspend_still_erases(site, connect, request):
 @pytest.mark.parametrize("features", [[], ["erase_chats"]])
 def test_an_erasure_covers_webhook_versions_if_the_server_has_them(connect, features):
     pong = {"type": "pong", "key_tenant": "org-1", "key_user": "app", "key_features": features}
-    proxy = Proxy(pong, pong, {}, {"chats": [{"chat": "g1"}]}, {})
+    proxy = Proxy(pong, {}, {"chats": [{"chat": "g1"}]}, {})
     connect(proxy).erase_tenant("org-1", confirm=True)
-    listing, deletion = proxy.bodies[3:5]
+    listing, deletion = proxy.bodies[2:4]
     assert deletion["chat"] == "g1"
     assert listing.get("include_erasable") == deletion.get("erase") == (True if features else None)

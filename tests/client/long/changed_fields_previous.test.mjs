@@ -1,35 +1,52 @@
-// The previous release knows no list `changed`, so the SDKs must not depend on it.
+// Until its upgrade is finalized, release 2.0.0 ignores the list `changed`, and would clear the other fields.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
+import { WebSocket } from '../../../examples/websocket.mjs';
 import { Client } from '../../../web/client/node.js';
 import { Backend } from '../../../web/client/server/index.js';
+import { Parley } from '../../../web/parley.js';
+import { callApi } from '../../lib/api.mjs';
+import '../../lib/browser_globals.mjs';
 import { until } from '../../lib/cluster.mjs';
-import { startServer } from '../../lib/server.mjs';
 import { version } from '../../lib/versions.mjs';
+import { startSavedServer } from '../../sdk/lib/releases.mjs';
+
+globalThis.WebSocket ??= WebSocket;
 
 const { binary, skip } = version('previous');
+const UNSUPPORTED = { name: 'unsupported', message: /finalize/ };
 
-test('with the previous release, the client keeps what it knows, and a strict backend works', { skip }, async (t) => {
-  const server = await startServer({ binary });
-  const clients = [1, 2].map(
-    () => new Client({ url: server.url, user: 'ann', token: () => server.token('ann'), file: null }),
-  );
-  t.after(async () => {
-    await Promise.all(clients.map((client) => client.close()));
-    await server.stop();
-  });
-  const [ann, other] = clients;
-  await Promise.all(clients.map((client) => client.connect()));
-  await Promise.all([
-    ann.saveSettings({ hideRead: true }),
-    ann.saveSettings({ requests: true }),
-    ann.setStatus({ show: 'invisible' }),
-    ann.setStatus({ text: 'at lunch' }),
-  ]);
-  await until('the other device has the status', () => other.me.status.text);
-  assert.deepEqual(other.me.settings, { hideRead: true, requests: true });
-  assert.equal(other.me.status.show, 'invisible');
+test('the SDKs change no setting until the upgrade to the previous release is finalized', { skip }, async (t) => {
+  const server = await startSavedServer('1.5.0', { binary });
+  const command = (...args) =>
+    execFileSync(binary, [...args, '--data', server.data], { encoding: 'utf8', stdio: 'pipe' }).trim();
+  const token = server.token('zoe');
+  const connect = async () => {
+    const client = new Client({ url: server.url, user: 'zoe', token: () => token, file: null });
+    t.after(() => client.close());
+    await client.connect();
+    return client;
+  };
+  const page = new Parley({ url: server.wsUrl, token, device: 'page', storage: null });
+  t.after(() => page.close());
+  const client = await connect();
+  t.after(() => server.stop());
+  const backend = new Backend({ url: server.url, key: command('key', 'make', 'settings', '--rights', 'manage,as') });
+  await until('the server has read the key', () => backend.call('ping').catch(() => false));
+  await callApi(server, token, 'settings', { hide_read: true });
 
-  await new Backend({ url: server.url, key: server.token('ann') }).call('card.set', { locale: 'de' });
-  assert.equal((await ann.card('ann')).locale, 'de');
+  await assert.rejects(client.saveSettings({ requests: true }), UNSUPPORTED);
+  await assert.rejects(client.request('settings', { requests: true, changed: ['requests'] }), UNSUPPORTED);
+  await assert.rejects(page.saveSettings({ requests: true }), { message: /finalize/ });
+  await assert.rejects(backend.call('settings', { as: 'zoe', requests: true }), UNSUPPORTED);
+  await client.send({ to: 'bob', body: 'works' });
+  assert.deepEqual(client.me.settings, { hideRead: true });
+
+  command('cluster', 'finalize');
+  await backend.call('settings', { as: 'zoe', requests: true });
+  await (await connect()).saveSettings({ push: { locale: 'de' } });
+  await until('the changes arrive', () => client.me.settings.push);
+  const { hideRead, requests, push } = client.me.settings;
+  assert.deepEqual([hideRead, requests, push.locale], [true, true, 'de']);
 });

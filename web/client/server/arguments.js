@@ -3,7 +3,6 @@
 import process from 'node:process';
 import { invalid } from '../arguments.js';
 import { cleaned, isMetadata, toCamel } from '../codec.js';
-import { WITH_CLIENT_MSG_ID } from '../request_traits.js';
 
 /** @typedef {Record<string, any>} Fields */
 
@@ -102,12 +101,6 @@ export function requestOf(type, fields) {
     if (owner === type && request[field] === value) request[flag] ??= true;
   if (type === 'chat.rules' && request.keepDays === 0)
     warn("chat.rules.keepDays: 0 changes nothing; 36500 selects the server's retention period", request);
-  // In a strict request, release 1.5.0 rejects an unneeded clientMsgId, and a whole message in `forward`.
-  if (!WITH_CLIENT_MSG_ID.has(type)) delete request.clientMsgId;
-  if (request.forward?.tsMs) {
-    const { chat, seq, messageId } = request.forward;
-    request.forward = { chat, seq, messageId };
-  }
   return request;
 }
 

@@ -2,11 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressOf } from '../address.js';
+import { invalid } from '../arguments.js';
 import { jitteredBackoff } from '../backoff.js';
 import { changedOf } from '../changed_fields.js';
 import { decode, encode } from '../codec.js';
 import { ParleyError } from '../errors.js';
-import { PUBLIC_WITH_TENANT, WITH_CLIENT_MSG_ID } from '../request_traits.js';
+import { WITH_CLIENT_MSG_ID } from '../request_traits.js';
 import { newMessageId } from '../id.js';
 import { writeStream } from '../streams/writer.js';
 import { withTimeout } from '../timeout.js';
@@ -14,7 +15,6 @@ import { apiUrlOf, checkOptions, checkScope, requestOf, warn } from './arguments
 import { eraseTenant } from './erasure.js';
 import { cursorOf, firstRequestOf, itemsOf, repeatFilterOf } from './pagination.js';
 import { resolveReports } from './reports.js';
-import { checkTenantName, withTenant } from './tenants.js';
 import { usageOf } from './usage.js';
 
 /**
@@ -29,6 +29,11 @@ const TIMER_MAX_MS = 2 ** 31 - 1; // longest possible timer delay; a longer one 
 const BACKOFF_BASE_MS = 200;
 const BACKOFF_CAP_MS = 5000;
 const RETRYABLE = new Set([408, 429, 502, 503, 504]); // HTTP statuses of a proxy
+const NOT_FINALIZED = {
+  name: 'unsupported',
+  message: 'the server does not support the field changed; upgrade it, and run `parley cluster finalize`',
+  code: 303,
+};
 
 /**
  * Decodes a response. If it is not from parley, returns an error frame that describes it.
@@ -60,8 +65,7 @@ export class Backend {
   #strict;
   #transport;
   #tenant = ''; // set by tenant()
-  /** @type {{pong?: Fields}} What the server has said about the key. All tenants share it. */
-  #known = {};
+  #known = { isFinalized: false }; // all tenants share it
   /** @type {WeakSet<object>} The responses that followed an attempt with an unknown outcome. */
   #afterLoss = new WeakSet();
 
@@ -115,32 +119,22 @@ export class Backend {
     const request = requestOf(type, fields);
     request.strict ??= this.#strict;
     checkOptions(type, unknown, request.strict);
-    const tenant = this.#tenant || (PUBLIC_WITH_TENANT.has(type) ? undefined : request.tenant);
-    if (typeof tenant !== 'string') return this.#sendWithChanged(type, request, signal);
-    // With the key of a single tenant, release 1.5.0 treats `tenant` as an unknown field.
-    const { keyTenant } = this.#known.pong ?? (await this.#ping(tenant, signal));
-    return this.#sendWithChanged(type, withTenant(type, request, tenant, keyTenant), signal);
+    if (this.#tenant) request.tenant ??= this.#tenant;
+    if (this.#tenant && request.tenant !== this.#tenant)
+      throw invalid(`${type}.tenant: is ${request.tenant}, but this backend is for ${this.#tenant}`);
+    request.changed ??= changedOf(type, request);
+    if (request.changed?.length && !this.#known.isFinalized) await this.#requireFinalized(request.tenant, signal);
+    return this.#send(type, request, signal);
   }
 
   /**
-   * Adds the list `changed`, if the type has one and the caller gave none.
-   * @param {string} type @param {Fields} request @param {AbortSignal} [signal]
+   * Until its upgrade is finalized, a server of 2.0 lacks `erase_chats`, and ignores `changed` even in a strict request.
+   * @param {string} [tenant] @param {AbortSignal} [signal]
    */
-  async #sendWithChanged(type, request, signal) {
-    const changed = request.changed ? undefined : changedOf(type, request);
-    if (!changed) return this.#send(type, request, signal);
-    return this.#send(type, { ...request, changed }, signal).catch((error) => {
-      // In a strict request, release 1.5.0 rejects the list as an unknown field.
-      if (error.name !== 'invalid' || !error.message.startsWith('changed:')) throw error;
-      return this.#send(type, request, signal);
-    });
-  }
-
-  /** Asks the server about the key. @param {string} [tenant] @param {AbortSignal} [signal] */
-  async #ping(tenant, signal) {
-    const pong = await this.#send('ping', { tenant, strict: false }, signal);
-    if (pong.keyTenant) this.#known.pong = pong;
-    return pong;
+  async #requireFinalized(tenant, signal) {
+    const { keyFeatures } = await this.#send('ping', { tenant }, signal); // absent for a user's token
+    if (keyFeatures?.includes('erase_chats') === false) throw new ParleyError(NOT_FINALIZED);
+    this.#known.isFinalized = true;
   }
 
   /** Sends a request, with retries. @param {string} type @param {Fields} request @param {AbortSignal} [signal] */
@@ -226,7 +220,8 @@ export class Backend {
 
   /** @param {string} name */
   #forTenant(name) {
-    checkTenantName(name);
+    if (typeof name !== 'string' || !/^[a-z0-9-]{1,32}$/.test(name))
+      throw new TypeError(`tenant: must be 1 to 32 characters of a-z 0-9 -, got ${name}`);
     const options = { key: this.#key, strict: this.#strict, retryForMs: this.#retryForMs, timeoutMs: this.#timeoutMs };
     const backend = new Backend({ url: this.#url, transport: this.#transport, ...options });
     backend.#url = this.#url; // the constructor may have appended /v1 again

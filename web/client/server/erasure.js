@@ -74,7 +74,8 @@ function requesterOf(backend, signal) {
 
 /** @param {string} name @param {Requester} requester @param {Options['onProgress']} onProgress */
 async function runSuspended(name, requester, onProgress) {
-  const pong = await requester.ask('ping', {});
+  const pong = await requester.ask('ping', { strict: true }); // no server may ignore `tenant` here
+  if (!pong.keyUser) throw new ParleyError({ name: 'unsupported', message: 'erasing a tenant needs an API key' });
   let suspends = true; // also while the result is unknown
   try {
     await requester.ask('tenant.suspend', { erasing: true }).catch((error) => {

@@ -172,8 +172,8 @@ export interface Usage {
 export declare class Backend<M extends Metadata = Metadata> {
   constructor(options: BackendOptions);
   /**
-   * Returns a backend whose calls act on the tenant `name`. They reject with `denied` unless the key is for that tenant
-   * or its family.
+   * Returns a backend whose calls act on the tenant `name`. Those that need a key reject with `denied` unless the key is
+   * for that tenant or its family.
    */
   tenant(name: string): Backend<M>;
   /** Counts the users and chats of this backend's tenant. The key needs the permission `admin`. */

@@ -141,10 +141,6 @@ def request_of(type: str, arguments: Mapping[str, Any], skew_ms: int = 0) -> Fie
     request = fields_of(arguments)
     if type in WITH_CLIENT_MSG_ID:
         request.setdefault("client_msg_id", _new_message_id(wall_ms() + skew_ms))
-    else:  # in a strict request, release 1.5.0 rejects it, and also a whole message in `forward`
-        request.pop("client_msg_id", None)
-    if isinstance(source := request.get("forward"), Mapping) and "ts_ms" in source:
-        request["forward"] = {name: source[name] for name in ("chat", "seq", "message_id") if name in source}
     if "after" in request and ITEMS.get(type) in ("bans", "contacts", "members", "users"):
         request["after"] = user_id_of(request["after"])
     for field, flag in _FLAGS.get(type, {}).items():

@@ -51,7 +51,9 @@ class Backend(Requests):
         self._transport = Transport(BlockingIO(self._connections), url, key, strict, retry_for, timeout)
 
     def tenant(self, name: str) -> Self:
-        """Returns a backend whose calls act on this tenant. They raise `denied` unless the key is for it or its family.
+        """Returns a backend whose calls act on this tenant.
+
+        Those that need a key raise `denied` unless the key is for the tenant or its family.
 
         The result shares this backend's connections, so it is cheap. Closing it has no effect.
         """

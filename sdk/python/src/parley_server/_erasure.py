@@ -82,7 +82,9 @@ def _explain_suspension(transport: Transport, error: BaseException) -> None:
 async def erase_tenant(transport: Transport, confirm: bool, on_progress: OnProgress | None) -> EraseTenantProgress:
     if confirm is not True:
         raise ValueError(f"confirm: must be True, because erasing {transport.tenant} cannot be undone")
-    pong = await _ask(transport, "ping", {})
+    pong = await _ask(transport, "ping", {"strict": True})  # no server may ignore `tenant` here
+    if "key_user" not in pong:
+        raise ParleyError("unsupported", "erasing a tenant needs an API key")
     suspends = True  # also while the result is unknown
     try:
         suspends = await _suspend(transport)

@@ -11,16 +11,15 @@ from typing import Any
 
 import httpx
 
-from ._arguments import Fields, api_url_of, changed_of, encode, request_of, secret_of
+from ._arguments import Fields, api_url_of, changed_of, encode, request_of, secret_of, text_of
 from ._errors import ParleyError, warn
-from ._generated.request_traits import PUBLIC_WITH_TENANT
 from ._io import AsyncIO, BlockingIO
-from ._tenants import tenant_name_of, with_tenant
 
 RETRY_FOR_S = 30.0
 TIMEOUT_S = 15.0
 _POST_S = 5.0  # a post that its channel's limit rejects is retried for at most this long
 _BAD_KEY = "key: must be an API key from `parley key make`"
+_NOT_FINALIZED = "the server does not support the field changed; upgrade it, and run `parley cluster finalize`"
 _BACKOFF_BASE_S = 0.2
 _BACKOFF_CAP_S = 5.0
 _RETRYABLE = {408, 429, 502, 503, 504}  # HTTP statuses of a proxy
@@ -72,51 +71,44 @@ class Transport:
         self._strict = strict is not False
         self._retry_for = retry_for
         self._timeout = timeout
-        self._known: Fields = {}  # what the server has said about the key; all tenants share it
+        self._known = {"is_finalized": False}  # all tenants share it
 
     def for_tenant(self, name: str) -> Transport:
+        if not isinstance(tenant := text_of(name), str) or not re.fullmatch(r"[a-z0-9-]{1,32}", tenant):
+            raise ValueError(f"tenant: must be 1 to 32 characters of a-z 0-9 -, got {name!r}")
         transport = copy.copy(self)
-        transport.tenant = tenant_name_of(name)
+        transport.tenant = tenant
         return transport
 
-    async def address(self, type: str, request: Fields) -> Fields:
+    def address(self, type: str, request: Fields) -> Fields:
         """Adds the tenant to a request, if one was chosen."""
-        tenant = self.tenant or (None if type in PUBLIC_WITH_TENANT else request.get("tenant"))
-        if not isinstance(tenant, str):
-            return request
-        # With the key of a single tenant, release 1.5.0 treats `tenant` as an unknown field.
-        if not self._known.get("key_tenant"):
-            await self._ping(tenant)
-        return with_tenant(type, request, tenant, self._known.get("key_tenant", ""))
+        if self.tenant and request.setdefault("tenant", self.tenant) != self.tenant:
+            message = f"{type}.tenant: is {request['tenant']}, but this backend is for {self.tenant}"
+            raise ParleyError("invalid", message)
+        return request
 
-    async def _ping(self, tenant: str | None) -> None:
-        """Asks the server about the key."""
-        ping = encode("ping", {"tenant": tenant, "strict": False} if tenant else {}, strict=False)
-        self._known.update(await self.retry(lambda: self._post("ping", ping)))
+    async def _require_finalized(self, tenant: str | None) -> None:
+        """Until its upgrade is finalized, a server of 2.0 lacks `erase_chats`, and silently ignores `changed`."""
+        pong = await self.request("ping", {"tenant": tenant} if tenant else {})
+        if "key_features" in pong and "erase_chats" not in pong["key_features"]:  # absent for a user's token
+            raise ParleyError("unsupported", _NOT_FINALIZED)
+        self._known["is_finalized"] = True
 
     async def request(self, type: str, arguments: Mapping[str, Any], failures: list[str] | None = None) -> Fields:
         """`failures` receives the error name of each failed attempt."""
-        request = await self.address(type, request_of(type, arguments))
+        request = self.address(type, request_of(type, arguments))
         request.setdefault("strict", self._strict)
-        strict = bool(arguments.get("strict"))
         if changed := changed_of(type, request):
-            try:
-                return await self._call(type, request | {"changed": changed}, strict, failures, "changed")
-            except ParleyError as error:  # in a strict request, release 1.5.0 rejects the list
-                if "changed" not in error.details.get("ignored_fields", ()):
-                    raise
-        return await self._call(type, request, strict, failures)
-
-    async def _call(
-        self, type: str, request: Fields, strict: bool, failures: list[str] | None, may_ignore: str = ""
-    ) -> Fields:
-        body = encode(type, request, strict=strict)
+            request["changed"] = changed
+        body = encode(type, request, strict=bool(arguments.get("strict")))
+        if request.get("changed") and not self._known["is_finalized"]:
+            await self._require_finalized(request.get("tenant"))
         try:
             frame = await self.retry(lambda: self._post(type, body), failures=failures)
         except ParleyError as error:
             error.client_msg_id = request.get("client_msg_id")
             raise
-        if ignored := [name for name in frame.get("ignored_fields", ()) if name != may_ignore]:
+        if ignored := frame.get("ignored_fields"):
             warn(f"{type}: the server ignored the unknown fields {', '.join(ignored)}")
         return frame
 

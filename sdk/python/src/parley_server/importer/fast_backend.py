@@ -11,7 +11,6 @@ import httpx
 
 from .. import Backend
 from .._arguments import request_of
-from .._io import run
 from .._transport import TIMEOUT_S
 from .model import Json
 
@@ -29,7 +28,7 @@ class FastBackend(Backend):
 
     def request(self, type: str, /, **fields: Any) -> Json:
         if type == "message.react" and not self._has_proxy:
-            fields = run(self._transport.address(type, request_of(type, fields)))
+            fields = self._transport.address(type, request_of(type, fields))
             connection = self._connection()
             with suppress(OSError, HTTPException, ValueError):
                 connection.request("POST", self._url.path + type, json.dumps(fields), self._transport.headers)
