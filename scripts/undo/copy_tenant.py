@@ -25,16 +25,6 @@ def _has_users(api: Api) -> bool:
     return any(card["user"] not in own for card in api.items("user.list", "users"))
 
 
-def _state_of(api: Api) -> Json:
-    """Returns the plan and the suspension. The result is empty only if the cluster does not support them yet."""
-    try:
-        return api.call("tenant.get", {})
-    except Rejected as error:
-        if error.name in ("unsupported", "unknown_type"):
-            return {}
-        raise
-
-
 class TenantCopy:
     def __init__(self, trial: Api, live: Api, progress: Progress) -> None:
         self._trial = trial
@@ -99,15 +89,15 @@ class TenantCopy:
             )
 
     def _suspend_and_set_plan(self) -> None:
-        old, new = _state_of(self._trial), _state_of(self._live)
+        old, new = self._trial.call("tenant.get", {}), self._live.call("tenant.get", {})
         if new.get("erasing"):
             raise Failure(
                 "the erasure of the target tenant has not finished; finish it, or pass another name as --into"
             )
         if "suspension" not in self._progress.results:
             # Only a family's key can lift a suspension. With any other, the operator lifts it.
-            is_kept = old.get("suspended") or new.get("suspended") or (new and not self._live.tenant)
-            self._progress.add("suspension", "kept" if is_kept else "temporary" if new else "")
+            is_kept = old.get("suspended") or new.get("suspended") or not self._live.tenant
+            self._progress.add("suspension", "kept" if is_kept else "temporary")
         if self._progress.results["suspension"]:
             self._once("tenant.suspend", {})
         if old.get("plan") not in (None, new.get("plan")):
@@ -117,7 +107,7 @@ class TenantCopy:
         if self._progress.results["suspension"] == "temporary":
             self._live.call("tenant.suspend", {"off": True})
             self._progress.add("suspension", "")
-        if _state_of(self._live).get("suspended"):
+        if self._live.call("tenant.get", {}).get("suspended"):
             print("the tenant is still suspended; lift that with `parley tenant resume`", file=sys.stderr)
 
     # ---- Users ----
