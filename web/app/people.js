@@ -8,7 +8,6 @@ import { groupModule } from './panel.js';
 import { openConfirm } from './popup.js';
 import { loadPart, showError } from './text.js';
 import { importModule, OnDemand } from './text/on_demand.js';
-import { blocksEverywhere } from '../client/view/blocked.js';
 import { t } from '../client/view/texts.js';
 import { restrictionOf } from '../client/view/posting.js';
 
@@ -81,7 +80,7 @@ const confirmBlock = (model, user, block) =>
     model,
     {
       title: t.blockAsk(nameOf(model, user)),
-      text: blocksEverywhere(model) ? t.blockEffectEverywhere : t.blockEffect,
+      text: t.blockEffectEverywhere,
       action: t.block,
       isDanger: true,
     },

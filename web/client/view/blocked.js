@@ -12,12 +12,6 @@ const LOOK_BACK = 200; // the entries that are searched for the one that added t
 /** The kinds of entries that carry a text, a picture, or names that their sender can choose. */
 const HIDDEN_KINDS = ['text', 'created', 'renamed', 'added', 'removed', 'role'];
 
-/**
- * Returns true if the server also applies a block in groups, which only release 1.5.0 can turn off.
- * @param {Pick<import('./types.js').Viewer, 'policies'>} viewer
- */
-export const blocksEverywhere = ({ policies }) => policies?.blocksEverywhere !== 'off';
-
 /** @param {Viewer} viewer */
 export const hiddenUsers = (viewer) => viewer.client.me.blocked;
 

@@ -13,7 +13,7 @@ const FORBIDDING = {
 };
 
 /** @typedef {keyof typeof FORBIDDING} Policy */
-/** @typedef {Partial<Record<Policy | 'blocksEverywhere', string>>} Policies From `client.connection.server.policies`. */
+/** @typedef {Partial<Record<Policy, string>>} Policies From `client.connection.server.policies`. */
 
 /** @param {Policies | undefined} policies @param {Policy} name */
 export const allows = (policies, name) => policies?.[name] !== FORBIDDING[name];

@@ -2,12 +2,11 @@
 import { useMemo } from 'react';
 import { directoryOf } from '../../react/directory.js';
 import { REASON_MAX } from '../../view/actions.js';
-import { blocksEverywhere } from '../../view/blocked.js';
 import { banChoices } from '../../view/member_actions.js';
 import { reactionRemovals } from '../../view/reactors.js';
 import { useTexts } from './contexts.js';
 import { useOverlay } from './overlay/contexts.js';
-import { usePhoneClient, withPolicies } from './viewer.js';
+import { usePhoneClient } from './viewer.js';
 
 /** Returns functions that ask the user first. They reject if the request fails, so use `attempt` outside a menu. */
 export function useModeration() {
@@ -32,8 +31,7 @@ export function useModeration() {
 
       /** @param {string} user @param {string} name */
       async block(user, name) {
-        const text = blocksEverywhere(withPolicies(client)) ? t.blockEffectEverywhere : t.blockEffect;
-        const question = { title: t.blockAsk(name), text, action: t.block, isDanger: true };
+        const question = { title: t.blockAsk(name), text: t.blockEffectEverywhere, action: t.block, isDanger: true };
         if (await overlay.confirm(question)) await client.block(user);
       },
 

@@ -48,9 +48,6 @@ const isGuestOf = (client) => Boolean(lastServerOf(client)?.guest);
 /** @param {BaseClient} client */
 const policiesOf = (client) => lastServerOf(client)?.policies;
 
-/** Returns the part of a viewer that decides how a block is described. @param {BaseClient} client */
-export const withPolicies = (client) => ({ client, policies: policiesOf(client) });
-
 /**
  * Returns the first argument of functions such as `titleOf` and `messageActions`. It changes with any user's name or
  * photo, so a message's row uses `useName` instead.

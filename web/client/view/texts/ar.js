@@ -497,7 +497,6 @@ export default {
   unblock: 'إلغاء الحظر',
   blockName: (name) => `حظر ${name}…`,
   blockAsk: (name) => `هل تريد حظر ${name}؟`,
-  blockEffect: 'لن تصلك رسائله المباشرة، ولن يُبلَّغ بالحظر.',
   blockEffectEverywhere: 'لن تصلك رسائله المباشرة، وستُخفى رسائله في المجموعات، ولن يُبلَّغ بالحظر.',
   youBlocked: (name) => `لقد حظرت ${name}.`,
   blockedMessage: 'رسالة من مستخدم محظور',

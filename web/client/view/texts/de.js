@@ -488,7 +488,6 @@ export default {
   unblock: 'Nicht mehr blockieren',
   blockName: (name) => `${name} blockieren…`,
   blockAsk: (name) => `${name} blockieren?`,
-  blockEffect: 'Du erhältst keine Direktnachrichten mehr von dieser Person. Sie wird nicht benachrichtigt.',
   blockEffectEverywhere:
     'Du erhältst keine Direktnachrichten mehr von dieser Person, und ihre Nachrichten in Gruppen werden ausgeblendet. Sie wird nicht benachrichtigt.',
   youBlocked: (name) => `Du hast ${name} blockiert.`,

@@ -476,7 +476,6 @@ export default {
   unblock: 'Unblock',
   blockName: (/** @type {string} */ name) => `Block ${name}…`,
   blockAsk: (/** @type {string} */ name) => `Block ${name}?`,
-  blockEffect: 'You won’t receive their direct messages. They won’t be notified.',
   blockEffectEverywhere:
     'You won’t receive their direct messages, and their messages in groups are hidden. They won’t be notified.',
   youBlocked: (/** @type {string} */ name) => `You blocked ${name}.`,

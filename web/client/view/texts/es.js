@@ -493,7 +493,6 @@ export default {
   unblock: 'Desbloquear',
   blockName: (name) => `Bloquear a ${name}…`,
   blockAsk: (name) => `¿Bloquear a ${name}?`,
-  blockEffect: 'No recibirás sus mensajes directos. No se le notificará.',
   blockEffectEverywhere:
     'No recibirás sus mensajes directos y se ocultarán sus mensajes en los grupos. No se le notificará.',
   youBlocked: (name) => `Bloqueaste a ${name}.`,

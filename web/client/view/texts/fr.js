@@ -490,7 +490,6 @@ export default {
   unblock: 'Débloquer',
   blockName: (name) => `Bloquer ${name}…`,
   blockAsk: (name) => `Bloquer ${name}\u00a0?`,
-  blockEffect: 'Vous ne recevrez plus ses messages directs. Cette personne n’en sera pas informée.',
   blockEffectEverywhere:
     'Vous ne recevrez plus ses messages directs, et ses messages dans les groupes seront masqués. Cette personne n’en sera pas informée.',
   youBlocked: (name) => `Vous avez bloqué ${name}.`,

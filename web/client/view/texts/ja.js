@@ -467,7 +467,6 @@ export default {
   unblock: 'ブロック解除',
   blockName: (name) => `${name}をブロック…`,
   blockAsk: (name) => `${name}をブロックしますか？`,
-  blockEffect: 'この相手からのダイレクトメッセージが届かなくなります。相手には通知されません。',
   blockEffectEverywhere:
     'この相手からのダイレクトメッセージが届かなくなり、グループでのメッセージは非表示になります。相手には通知されません。',
   youBlocked: (name) => `${name}をブロックしました。`,

@@ -482,7 +482,6 @@ export default {
   unblock: 'Desbloquear',
   blockName: (name) => `Bloquear ${name}…`,
   blockAsk: (name) => `Bloquear ${name}?`,
-  blockEffect: 'Você não receberá mensagens diretas dessa pessoa. Ela não será notificada.',
   blockEffectEverywhere:
     'Você não receberá mensagens diretas dessa pessoa, e as mensagens dela em grupos ficarão ocultas. Ela não será notificada.',
   youBlocked: (name) => `Você bloqueou ${name}.`,

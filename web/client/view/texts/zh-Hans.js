@@ -450,7 +450,6 @@ export default {
   unblock: '取消屏蔽',
   blockName: (name) => `屏蔽${name}…`,
   blockAsk: (name) => `屏蔽${name}？`,
-  blockEffect: '你将不再收到对方的私信。对方不会收到通知。',
   blockEffectEverywhere: '你将不再收到对方的私信，对方在群组中的消息会被隐藏。对方不会收到通知。',
   youBlocked: (name) => `你已屏蔽${name}。`,
   blockedMessage: '来自已屏蔽用户的消息',

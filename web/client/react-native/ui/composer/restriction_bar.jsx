@@ -1,7 +1,6 @@
 // Replaces the text field while the user cannot post, and offers the ways out.
 import { useState } from 'react';
 import { StyleSheet, View } from 'react-native';
-import { blocksEverywhere } from '../../../view/blocked.js';
 import { removalOf } from '../../../view/deleted_chats.js';
 import { useSelectActions, withoutGaps } from '../actions.js';
 import { Button } from '../base/button.jsx';
@@ -35,8 +34,7 @@ function useActions({ chat, restriction: can }) {
   const decline = () => Promise.all([client.answer(id, false), chat.kind === 'group' && client.archiveChat(id)]);
 
   async function block() {
-    const text = blocksEverywhere(viewer) ? t.blockEffectEverywhere : t.blockEffect;
-    const question = { title: t.blockAsk(title), text, action: t.block, isDanger: true };
+    const question = { title: t.blockAsk(title), text: t.blockEffectEverywhere, action: t.block, isDanger: true };
     if (await overlay.confirm(question)) await Promise.all([decline(), client.block(peer)]);
   }
 
