@@ -4,11 +4,10 @@ import { test } from 'node:test';
 import { rowOf } from '../../web/client/mutations.js';
 import { Drafts } from '../../web/client/react/drafts.js';
 import { until } from '../lib/cluster.mjs';
-import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
+import { needs, oldClient, PREVIOUS, RELEASES } from '../sdk/lib/releases.mjs';
 import { Site } from './lib/encryption/site.mjs';
 
 const FAILED = { name: 'encryption_required' };
-const OLD = RELEASES['1.5.0']; // the last release that sends plaintext after a failed conversion
 const FILE = Buffer.from('secret');
 
 async function start(t, policy, options) {
@@ -147,19 +146,6 @@ test('a draft behind a conversion survives a restart, also in a row of release 1
   }
 });
 
-test("useDraft() does not give an app's own client the text typed behind a conversion", () => {
-  const [saved, chat, place] = [[], { id: 'g:a' }, { chat: 'g:a' }];
-  const drafts = new Drafts({
-    pending: [{ type: 'chat.rules', fields: { ...place, encrypted: 'on' } }],
-    chat: () => chat,
-    saveDraft: async (_, text) => void saved.push(text),
-  });
-  drafts.write(place, { text: 'before the pause' });
-  drafts.write(place, { text: 'secret' });
-  drafts.flush(place);
-  assert.deepEqual([saved, drafts.get(place).text], [[], 'secret']);
-});
-
 test('a method with options works as a callback', async (t) => {
   const { ann, chat } = await start(t, 'anyone');
   await Promise.all([chat].map(ann.encryptChat, ann));
@@ -195,8 +181,8 @@ test('plaintextFallback may be false, which has no effect, but not true', async 
   assert.doesNotMatch(JSON.stringify(site.requests), /plaintext_?fallback/i);
 });
 
-async function importOld() {
-  const folder = oldClient(OLD);
+async function importOld(commit) {
+  const folder = oldClient(commit);
   return { ...(await import(`${folder}/client.js`)), ...(await import(`${folder}/engine.js`)) };
 }
 
@@ -211,11 +197,14 @@ async function queueBehindConversion(client, chat) {
 }
 
 for (const [writer, reader] of [
-  ['1.5.0', 'this release'],
-  ['this release', '1.5.0'],
-])
-  test(`content that ${writer} has queued fails with its conversion in ${reader}`, needs(OLD), async (t) => {
-    const classes = { '1.5.0': (await importOld()).BaseClient };
+  ['1.5.0', 'this release'], // its rows do not say which conversion a message is behind
+  [PREVIOUS.release, 'this release'],
+  ['this release', PREVIOUS.release],
+]) {
+  const release = writer === 'this release' ? reader : writer;
+  const commit = RELEASES[release];
+  test(`content that ${writer} has queued fails with its conversion in ${reader}`, needs(commit), async (t) => {
+    const classes = { [release]: (await importOld(commit)).BaseClient };
     const { site, ann, chat } = await start(t, 'backend', { isPlain: true, Client: classes[writer] });
     await queueBehindConversion(ann, chat);
     await site.server.kill('SIGTERM');
@@ -233,9 +222,10 @@ for (const [writer, reader] of [
     );
     assert.doesNotMatch(JSON.stringify(site.requests), /secret/);
   });
+}
 
-test('an engine of 1.5.0, as in a leader tab, withholds the content of this release', needs(OLD), async (t) => {
-  const { Engine } = await importOld();
+test(`a leader tab of ${PREVIOUS.release} withholds the content of this release`, needs(PREVIOUS.commit), async (t) => {
+  const { Engine } = await importOld(PREVIOUS.commit);
   const createEngine = (options) => new Engine(options);
   const { site, ann, chat } = await start(t, 'backend', { isPlain: true, createEngine });
   ann.encryptChat(chat);

@@ -187,8 +187,7 @@ test('NewChat queues the conversion of a chat that the user has left, also offli
   await phone.see({ role: 'heading', text: 'New encrypted chat' });
   await phone.tap({ testID: 'member-bob' });
   await phone.tap('Turn on');
-  const isQueued = ({ client }) =>
-    client.pending.some((one) => one.fields.encrypted && one.plaintextFallback === false);
+  const isQueued = ({ client }) => client.pending.some((one) => one.fields.encrypted);
   await phone.until('it is queued', () => phone.run(isQueued));
 });
 

@@ -122,33 +122,28 @@ test('after a success, files are encrypted, including one whose upload was waiti
   assert.equal(await page.locator('#conversion').count(), 0);
 });
 
-for (const [user, isOlder] of Object.entries({ dan: false, eve: true }))
-  test(`an element asks after a conversion by the page's ${isOlder ? 'older' : 'own'} client has failed`, async (t) => {
-    const { page, sent } = await setUp(t, user, 'bob');
-    await page.goto(`${base}/lit/LICENSE.txt`);
-    await page.evaluate(
-      async ({ user, jwt, isOlder }) => {
-        const { Client } = await import('/ui/index.js');
-        window.client = new Client({ url: location.origin, user, token: () => jwt, file: null });
-        if (isOlder) delete client.failsWithConversion;
-        document.body.replaceChildren(Object.assign(document.createElement('parley-chat'), { client, peer: 'bob' }));
-      },
-      { user, jwt: token(user), isOlder },
-    );
-    await delivered(page, 'earlier');
-    await stopServer();
-    await page.evaluate(() => void client.encryptChat(client.directWith('bob').id));
-    await page.locator('#conversion').waitFor();
-    await say(page, 'secret text');
-    await sendPhoto(page, 'secret photo');
-    await reconnect(page, FORBIDDEN);
-    await questions(page, 2);
-    await say(page, 'secret afterthought');
-    await questions(page, 3);
-    assert.doesNotMatch(sent(), /secret |"upload/);
-    await answer(page, 'secret text', 'Send unencrypted');
-    await delivered(page, 'secret text');
-  });
+test("an element asks after a conversion by the page's own client has failed", async (t) => {
+  const { page, sent } = await setUp(t, 'dan', 'bob');
+  await page.goto(`${base}/lit/LICENSE.txt`);
+  await page.evaluate(async (jwt) => {
+    const { Client } = await import('/ui/index.js');
+    window.client = new Client({ url: location.origin, user: 'dan', token: () => jwt, file: null });
+    document.body.replaceChildren(Object.assign(document.createElement('parley-chat'), { client, peer: 'bob' }));
+  }, token('dan'));
+  await delivered(page, 'earlier');
+  await stopServer();
+  await page.evaluate(() => void client.encryptChat(client.directWith('bob').id));
+  await page.locator('#conversion').waitFor();
+  await say(page, 'secret text');
+  await sendPhoto(page, 'secret photo');
+  await reconnect(page, FORBIDDEN);
+  await questions(page, 2);
+  await say(page, 'secret afterthought');
+  await questions(page, 3);
+  assert.doesNotMatch(sent(), /secret |"upload/);
+  await answer(page, 'secret text', 'Send unencrypted');
+  await delivered(page, 'secret text');
+});
 
 /** Opens the chat in another tab of the same browser. */
 async function openTab(page, peer) {

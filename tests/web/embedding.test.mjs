@@ -234,7 +234,7 @@ test('the first load keeps each CSS rule that its code can match', () => {
   );
 });
 
-test('release 1.5.0 can still load the web directory after a rollback', () => {
+test('the previous release can still load the web directory after a rollback', () => {
   const args = ['build/web/', '-type', 'f', '!', '-name', '*+gzip', '-printf', '%s '];
   const sizes = execFileSync('find', args, { encoding: 'utf8' }).trim().split(' ').map(Number);
   assert.ok(sizes.length <= 512, `${sizes.length} files`);

@@ -10,13 +10,12 @@ const PER_ROW = 50; // this many messages of a folded run count as a row, so tha
 const EMPTY_PAGES_MAX = 10; // consecutive pages of vanished or folded messages that are loaded without a click
 
 /**
- * Loads a page of history that includes thread-only replies. A page's own client may be too old to know `main`.
+ * Loads a page of history that includes thread-only replies.
  * @param {import('../client/index.js').Client} client
  * @param {string} chat
  * @param {import('../client/index.js').HistoryOptions} where
  */
-export const fullHistory = (client, chat, where) =>
-  client.history(chat, client.threadsEnabled ? { ...where, main: false } : where);
+export const fullHistory = (client, chat, where) => client.history(chat, { ...where, main: false });
 
 export class Timeline {
   /** @type {Message[]} Replaced on every change, never mutated. */

@@ -99,7 +99,7 @@ const noFallback = is(
   'false, because content behind a failed conversion is never sent',
   (value) => value === false || value === 0,
 );
-/** @type {Record<string, Check>} Programs for release 1.5.0 pass this option. The methods do not get its value. */
+/** @type {Record<string, Check>} A deprecated option of the public API. The methods do not get its value. */
 export const FALLBACK = { plaintextFallback: (value, name) => void noFallback(value, name) };
 /** A method that serves as a callback may get an index or an event in this argument. @type {Check} */
 export const fallback = (value, name) =>

@@ -5,7 +5,7 @@ import { activeItem } from './active_threads.js';
 import { addressOf } from './address.js';
 import { ASYNCHRONOUS, checkArguments, checkOptions, invalid, SYNCHRONOUS } from './arguments.js';
 import { ChatFiles } from './chat_files.js';
-import { guardOf, isConversion } from './conversions.js';
+import { isConversion } from './conversions.js';
 import { EncryptionMethods } from './encrypted.js';
 import { Engine } from './engine.js';
 import { ParleyError, withStackOf } from './errors.js';
@@ -74,7 +74,7 @@ export class BaseClient extends RequestMethods {
   /** @type {import('./index.js').Thread[]} */
   threads = [];
   threadsAvailable = false;
-  failsWithConversion = true; // content behind a failed conversion is never sent; not public, but the elements read it
+  failsWithConversion = true; // not public; the elements and React hooks of release 2.0.0 read it
   /** @type {string | undefined} The tenant that the storage has recorded. Not public, but the elements read it. */
   storageTenant;
   /** @type {import('./index.js').ErrorData | undefined} Set while that is not this client's. useDraft() reads it. */
@@ -363,7 +363,7 @@ export class BaseClient extends RequestMethods {
    * @param {string} method @param {any[]} args @param {Guard['seen']} [seen]
    */
   #callGuarded(method, args, seen = this.#conversions.current) {
-    const all = [...args, guardOf(seen)];
+    const all = [...args, { seen }];
     // Before its first snapshot, a tab knows no stored conversions.
     const isNeeded = seen.length > 0 || this.connection.state === 'closed';
     return isNeeded ? this.#call('guarded', method, all) : this.#call(method, ...all);
@@ -375,7 +375,7 @@ export class BaseClient extends RequestMethods {
    */
   async #ask(type, fields, signal) {
     /** @param {string} [id] */
-    const ask = (id) => this.#call('ask', type, fields, undefined, false, id, guardOf());
+    const ask = (id) => this.#call('ask', type, fields, undefined, false, id);
     if (!signal) return ask();
     checkAborted(signal);
     const id = this.#platform.newId();
@@ -674,7 +674,7 @@ export class BaseClient extends RequestMethods {
       metadata: message.metadata,
       send: (content, id) => this.#write('send', { ...message, ...content }, id, seen()),
       remove: (place) => this.#call('ask', 'message.delete', { ...place, clientMsgId: BaseClient.newMessageId(this) }),
-      ask: (type, fields) => this.#call('ask', type, fields, undefined, false, undefined, guardOf(seen())),
+      ask: (type, fields) => this.#call('ask', type, fields, undefined, false, undefined, { seen: seen() }),
       read: async ({ chat, seq }) => {
         /** @type {{messages?: import('./protocol.js').Message[]}} */
         const { messages } = await this.#call('ask', 'history', { chat, around: seq, limit: 1 });

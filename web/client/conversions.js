@@ -9,8 +9,6 @@ import { ParleyError } from './errors.js';
  */
 
 const DRAFTS = 'k/drafts';
-// Releases 1.4.0 and 1.5.0 send the content as plaintext, unless its guard or its conversion has this field.
-const NO_FALLBACK = { plaintextFallback: false };
 export const NOT_CONVERTED = {
   name: 'encryption_required',
   message: 'encryption was not turned on, so the content was not sent',
@@ -26,12 +24,6 @@ const targetOf = ({ fields: { chat, members } }) => (chat ? { chat } : { to: mem
 
 /** @param {OutboxItem} item */
 const isMessage = ({ type }) => type === 'send' || type === 'message.edit';
-
-/**
- * An earlier release may get the guard, as the leader tab or from the storage.
- * @param {Guard['seen']} [seen] @returns {Guard}
- */
-export const guardOf = (seen) => ({ ...NO_FALLBACK, seen });
 
 /**
  * Releases 1.4.0 and 1.5.0 stored held content and local drafts with an error, which `isHeld` cancels.
@@ -73,7 +65,6 @@ export class Conversions {
 
   /** @returns {import('./internal.js').Put[]} */
   get rows() {
-    // With false instead of true, release 1.5.0 would send the chat's next draft.
     return [[DRAFTS, [...this.#context.cache.localDrafts].map((chat) => [chat, true])]];
   }
 
@@ -99,7 +90,7 @@ export class Conversions {
 
   /** Marks a new item, and returns the rows to store with it. @param {OutboxItem} item @param {Guard} guard */
   added(item, guard) {
-    if (isConversion(item)) this.pending.push(Object.assign(item, NO_FALLBACK));
+    if (isConversion(item)) this.pending.push(item);
     const behind = this.#targets(item.fields, guard);
     if (isMessage(item) && behind.length > 0) item.behind = behind;
     return item.type === 'draft' ? this.#draftAdded(item, behind.length > 0) : [];

@@ -834,7 +834,6 @@ export class Engine {
     const found = await this.#channels.searchCurrent(() => this.#messages.search(words, options));
     return this.#withOwn(this.#uncleared(found));
   }
-  searchFiltered = this.search; // a tab of release 1.5.0 calls this name
   /** @param {string} words @param {string} chat @param {number} [before] */
   async searchOlder(words, chat, before) {
     await this.#channels.sync(chat);

@@ -102,15 +102,11 @@ export class Conversions {
     });
   }
 
-  /**
-   * While online, a rejection could reach the outbox before the content does. A page's own client may lack
-   * `failsWithConversion`, and would then send the content.
-   * @param {Where} where
-   */
+  /** While online, a rejection could reach the outbox before the content does. @param {Where} where */
   #isHeldByClient(where) {
     const { client } = this.#model;
     const isQueued = this.#queued.some((one) => this.#isSame(one, where));
-    return isQueued && 'failsWithConversion' in client && client.connection.state === 'offline';
+    return isQueued && client.connection.state === 'offline';
   }
 
   get #key() {

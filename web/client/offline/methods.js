@@ -1,6 +1,5 @@
 // The engine's side of the methods that only the offline client has.
 import { clearedPicture } from '../cleared.js';
-import { guardOf } from '../conversions.js';
 import { ParleyError } from '../errors.js';
 import { rowOf } from '../mutations.js';
 import { emitState, emptyState } from '../state.js';
@@ -73,7 +72,7 @@ export class Methods {
     const { actions, clock, conversions } = this.#context;
     // The conversions may end before the reply's chat is known. A notification cannot show that one has failed, so
     // the user may still expect encryption.
-    const guard = guardOf([...(given?.seen ?? []), ...conversions.pending, ...conversions.failed]);
+    const guard = { seen: [...(given?.seen ?? []), ...conversions.pending, ...conversions.failed] };
     const inThread = subject.thread && { replyTo: subject.seq, threadOnly: true };
     return actions.add({ id, type: 'send', subject, fields: { body, ...inThread }, atMs: clock.wall(), guard });
   }

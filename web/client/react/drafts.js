@@ -92,19 +92,12 @@ export class Drafts {
     const timer = setTimeout(() => this.#save(key), SAVE_MS);
     this.#timers.set(key, timer);
     // The client must learn that the text was written behind a conversion, which could fail during the pause.
-    if (this.#clientHolds && this.#client.pending.some(isConversion)) this.#save(key);
+    if (this.#client.pending.some(isConversion)) this.#save(key);
   }
 
-  /** False for an app's own client that can send a draft that was written behind a conversion. */
-  get #clientHolds() {
-    return 'failsWithConversion' in this.#client;
-  }
-
-  /** The client protects at most the drafts of existing chats. @param {LocalDraft} draft */
-  #awaitsEncryptedChat({ place: { chat, to } }) {
-    return this.#client.pending
-      .filter(isConversion)
-      .some(({ fields }) => (to ? fields.members?.[0] === to : !this.#clientHolds && fields.chat === chat));
+  /** The client protects only the drafts of existing chats. @param {LocalDraft} draft */
+  #awaitsEncryptedChat({ place: { to } }) {
+    return Boolean(to) && this.#client.pending.filter(isConversion).some(({ fields }) => fields.members?.[0] === to);
   }
 
   /** Saves a changed draft without waiting for a pause. @param {Place} place */
