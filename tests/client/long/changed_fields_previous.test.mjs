@@ -30,6 +30,7 @@ test('the SDKs change no setting until the upgrade to the previous release is fi
   };
   const page = new Parley({ url: server.wsUrl, token, device: 'page', storage: null });
   t.after(() => page.close());
+  page.connect();
   const client = await connect();
   t.after(() => server.stop());
   const backend = new Backend({ url: server.url, key: command('key', 'make', 'settings', '--rights', 'manage,as') });
