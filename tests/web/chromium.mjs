@@ -1,22 +1,31 @@
 // Launches Debian's Chromium.
 import { existsSync } from 'node:fs';
-import { chromium } from 'playwright-core';
+
+// scripts/check.sh runs two browser files on Debian 12's Node 18, where the latest Playwright refuses to start.
+const isNode18 = process.versions.node.startsWith('18.');
+const { chromium } = await (isNode18 ? import('playwright-core-node18') : import('playwright-core'));
 
 const SHELL = '/usr/bin/chromium-headless-shell'; // opens pages twice as fast, but has no notifications
 // Chromium uses only the last --disable-features argument, so ours must repeat the features that Playwright disables.
-// Playwright does not export them: they are `disabledFeatures` in its lib/coreBundle.js.
+// Playwright does not export them: they are `disabledFeatures` in lib/coreBundle.js of both its releases.
 const DISABLED_BY_PLAYWRIGHT = [
+  'AimEnabled',
+  'AvoidCorsURLLoaderRestartOnRedirect',
   'AvoidUnnecessaryBeforeUnloadCheckSync',
   'BoundaryEventDispatchTracksNodeRemoval',
   'DestroyProfileOnBrowserClose',
   'DialMediaRouteProvider',
   'GlobalMediaControls',
+  'HttpsFirstBalancedModeAutoEnable',
   'HttpsUpgrades',
   'LensOverlay',
   'MediaRouter',
+  'NetworkTimeServiceQuerying',
   'OptimizationHints',
   'PaintHolding',
+  'PreconnectToSearch',
   'RenderDocument',
+  'SuppressFullscreenFromUnfocusedView',
   'ThirdPartyStoragePartitioning',
   'Translate',
 ];
