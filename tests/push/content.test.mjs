@@ -4,7 +4,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import ece from 'http_ece';
+import * as ece from 'http_ece';
 import { Client } from '../lib/client.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Gateway, Node, apns, chat, dir, environment, fcm, receiverKeys, run, subscription, web } from './lib.mjs';

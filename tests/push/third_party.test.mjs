@@ -7,7 +7,7 @@ import net from 'node:net';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import ece from 'http_ece';
+import * as ece from 'http_ece';
 import * as webPush from 'web-push';
 import { freePort, until } from '../lib/cluster.mjs';
 import {

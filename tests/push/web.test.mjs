@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import http from 'node:http';
 import https from 'node:https';
 import { test } from 'node:test';
-import ece from 'http_ece';
+import * as ece from 'http_ece';
 import { importJWK, jwtVerify } from 'jose';
 import { Gateway, Node, chat, localhost, receiverKeys, subscription, web, webKey } from './lib.mjs';
 
