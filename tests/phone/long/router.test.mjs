@@ -22,10 +22,10 @@ project.write('jest.config.js', samplesOf('js')[0]);
 await project.install('expo-router/entry', [...REQUIRED, ...OPTIONAL], {
   '@parley/client': `file:${pack()}`,
   '@react-native/jest-preset': VERSIONS['react-native'],
-  '@testing-library/react-native': '14.1.1',
-  'expo-router': '58.1.1',
+  '@testing-library/react-native': '14.2.0',
+  'expo-router': '58.1.4',
   jest: '30.5.2',
-  'jest-expo': '58.0.16',
+  'jest-expo': '58.0.18',
 });
 
 const server = await Real.up((data) => ({ MEDIA_DIR: join(data, 'media'), MEDIA_FREE_MIN_MIB: 1 }));
