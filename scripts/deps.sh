@@ -318,7 +318,7 @@ print(*project["dependencies"], *project["optional-dependencies"]["dev"], sep="\
 install_schemathesis() {
     local dir=$programs/schemathesis
     create_venv "$dir"
-    "$dir/bin/pip" install -q --disable-pip-version-check schemathesis==4.32.5 hypothesis==6.179.0 ||
+    "$dir/bin/pip" install -q --disable-pip-version-check schemathesis==4.32.5 hypothesis==6.187.2 ||
         die "pip could not install Schemathesis"
 }
 

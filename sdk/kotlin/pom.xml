@@ -119,7 +119,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>animal-sniffer-maven-plugin</artifactId>
-        <version>1.29.1</version>
+        <version>1.30.1</version>
         <configuration>
           <signature>
             <groupId>com.toasttab.android</groupId>

@@ -14,6 +14,7 @@ import { tempDir } from '../../lib/cluster.mjs';
 import { startServer } from '../../lib/server.mjs';
 
 const BODIES = ['one', 'Grüße 👋', '"quoted" <b> & \\', '四', 'five'];
+// The guide stays on openapi-generator 7.27.0, because Maven cannot resolve the parent POM of 7.29.0.
 const guide = readFileSync('docs/guides/backend-api.md', 'utf8');
 const [setup, generateGo, generateJava] = /^## Go, Java.*?```sh\n(.*?)```/ms.exec(guide)[1].split('\n\n');
 const OAPI_CODEGEN = 'github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0';
