@@ -138,15 +138,17 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
     edge_json_ignored ignored;
     ignored.count = 0;
     ignored.strict = true;
-    if (call->get && call->body.size > 0) { /* an `as` in that body would have no effect */
-        edge_session_error(turn, core, s, 0, FAULT_INVALID,
-                           "A GET request must have its fields in the URL, not in the body.");
-        return NULL;
-    }
     if (edge_json_http_parse(call->name, call->get, call->query, call->body, turn->arena, &request, as, &ignored,
                              &error) != MESH_OK) {
         mesh_stats_add(core->stats, EDGE_METRIC_MALFORMED, 1);
         edge_session_error(turn, core, s, 0, error.fault, detail);
+        return NULL;
+    }
+    /* An `as` in that body would have no effect. If the request needs POST, take_request says so instead. */
+    if (call->get && call->body.size > 0 &&
+        edge_request_types_accepts_get(edge_request_types_get(request->body_case))) {
+        edge_session_error(turn, core, s, 0, FAULT_INVALID,
+                           "A GET request must have its fields in the URL, not in the body.");
         return NULL;
     }
     edge_request_log_begin(s, request, turn->now.mono);

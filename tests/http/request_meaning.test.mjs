@@ -73,8 +73,9 @@ test('an unknown field is rejected at any depth, in a query, and with any creden
 test('a GET request with a body is rejected', async () => {
   const body = '{"as":"eve"}';
   const headers = { Authorization: `Bearer ${key}`, 'Content-Length': body.length };
-  const response = await new Promise((done) => request(`${server.url}/v1/chats`, { headers }, done).end(body));
-  assert.equal(response.resume().statusCode, 400);
+  const get = (type) => new Promise((done) => request(`${server.url}/v1/${type}`, { headers }, done).end(body));
+  assert.equal((await get('chats')).resume().statusCode, 400);
+  assert.equal((await get('send')).resume().statusCode, 405, 'the remedy for a write is POST');
 });
 
 test('every request accepts client_msg_id, and forward accepts a whole message or ack', async () => {
