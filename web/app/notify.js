@@ -96,14 +96,9 @@ export const forgetRenewal = () => globalThis.caches?.delete(RENEWAL).catch(() =
 // Saves the time zone and locale, which the server uses for quiet hours and for the language of notifications.
 function saveLocale() {
   if (model.client.me.settings.push?.zone) return;
-  model.client
-    .saveSettings({
-      push: {
-        zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
-        locale: browserStorage.getItem('language') ?? navigator.language,
-      },
-    })
-    .catch(() => {});
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const locale = browserStorage.getItem('language') ?? navigator.language;
+  model.client.saveSettings({ push: { zone, locale } }).catch(() => {});
 }
 
 /**

@@ -85,7 +85,9 @@ function withOwn(me, items) {
   let next = withLists(me, blocks.map(changeOf), items.filter(isContactChange).map(changeOf));
   for (const { type, fields, atMs } of items) {
     if (type !== 'settings' && type !== 'audience' && type !== 'status') continue;
-    next = { ...next, [type]: { ...(type === 'settings' && next.settings), ...withKnown(type, fields, next, atMs) } };
+    const merged = withKnown(type, fields, next, atMs);
+    if (type === 'settings') next = { ...next, settings: { ...next.settings, ...merged } };
+    else next = { ...next, [type]: merged };
   }
   return next;
 }
