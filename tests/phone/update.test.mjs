@@ -4,10 +4,11 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Client } from '../../web/client/node.js';
+import { caller } from '../lib/level10.mjs';
 import { logIn, logOut, tapSettled } from './lib/app.mjs';
 import { button, message } from './lib/conversations.mjs';
 import { filesWith, storedFiles } from './lib/media.mjs';
-import { ACME, largeFile, RELEASES, SINCE_1_4, SINCE_1_5, seeOldChat, startUpdated } from './lib/releases.mjs';
+import { ACME, largeFile, RELEASES, SINCE_1_4, SINCE_1_5, SINCE_2_0, seeOldChat, startUpdated } from './lib/releases.mjs';
 
 async function assertDelivered(t, { server, phone, chat }) {
   await phone.see(message('Missed'));
@@ -121,5 +122,36 @@ for (const release of SINCE_1_5) {
       downloads.reduce((sum, { received }) => sum + received, 0),
       bytes.length - storedBytes,
     );
+  });
+}
+
+for (const release of SINCE_2_0) {
+  test(`the app shows the annotations and the agent's message of ${release}, and sends its click`, async (t) => {
+    const { server, phone, chat, card } = await startUpdated(t, release, 'annotations');
+    await tapSettled(phone, { testID: 'chat-ivy' });
+    for (const query of [message('See you tomorrow'), 'via Calendar', message('Approve')]) await phone.see(query);
+    assert.doesNotMatch(phone.text, /edited/);
+    assert.ok(phone.find(button('Decline')).state.disabled);
+
+    await phone.setOnline(true);
+    const ivy = caller(server, server.token('ivy', ACME));
+    const click = async () => (await ivy('history', { chat })).messages.find(({ body }) => body === 'Approve');
+    const { metadata, quote } = await phone.until('the server has the click', click);
+    assert.deepEqual([metadata, quote.seq], [{ 'parley.button': 'approve' }, card]);
+  });
+
+  test(`the app lists the ended chat of ${release} only after a rejoin, without its messages`, async (t) => {
+    const { server, phone, ended } = await startUpdated(t, release, 'annotations');
+    const row = { testID: `chat-${ended}` };
+    await phone.see({ testID: 'chat-ivy' });
+    assert.equal(phone.find(row), undefined);
+
+    await phone.setOnline(true);
+    const ivy = caller(server, server.token('ivy', ACME));
+    await ivy('chat.add', { chat: ended, members: ['hal'] });
+    await ivy('send', { chat: ended, body: 'Later' });
+    await tapSettled(phone, row);
+    await phone.see(message('Later'));
+    assert.equal(phone.find(message('Cleared')), undefined);
   });
 }

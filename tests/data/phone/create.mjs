@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { caller } from '../../lib/level10.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { largeFile } from '../../phone/lib/releases.mjs';
 import { archive } from '../formats/archive.mjs';
@@ -132,6 +133,40 @@ async function createChannel() {
   await react({ reaction: '1️⃣' });
 }
 
+/** Receives an ended chat, an agent's message, a translation and buttons. Then taps a button in flight mode. */
+async function createAnnotated() {
+  const inAcme = ['--tenant', 'acme'];
+  const key = server.command('key', 'make', 'annotator', '--rights', 'read,send,manage,admin', ...inAcme);
+  const delegated = server.command('token', 'hal', '--agent', 'Calendar', '--send', ...inAcme);
+  await server.restart();
+  const credentials = [tokenOf('hal'), tokenOf('ivy'), delegated, key];
+  const [tablet, ivy, agent, backend] = credentials.map((credential) => caller(server, credential));
+  const phone = await startApp('hal');
+  const { chat: ended } = await ivy('chat.create', { name: 'Ended', members: ['hal'] });
+  await ivy('send', { chat: ended, body: 'Cleared' });
+  await phone.see({ testID: `chat-${ended}` });
+  await tablet('chat.clear', { chat: ended, seq: (await tablet('chat.leave', { chat: ended })).seq });
+  await phone.gone({ testID: `chat-${ended}` });
+
+  async function sendAnnotated(body, metadata_patch) {
+    const { chat, seq } = await ivy('send', { to: 'hal', body });
+    await backend('message.edit', { chat, seq, metadata_only: true, metadata_patch });
+    return { chat, seq };
+  }
+  await sendAnnotated('Bis morgen', { 'parley.translations': { en: 'See you tomorrow' } });
+  const buttons = ['Approve', 'Decline'].map((label) => ({ id: label.toLowerCase(), label }));
+  const { chat, seq: card } = await sendAnnotated('Expenses', { 'parley.buttons': buttons });
+  await agent('send', { chat, body: 'Away on Friday' });
+  await tapSettled(phone, { testID: 'chat-ivy' });
+  for (const query of [message('See you tomorrow'), button('Approve'), 'via Calendar']) await phone.see(query);
+  await phone.setOnline(false);
+  await tapSettled(phone, button('Approve'));
+  await phone.see(message('Approve'));
+  await phone.advance(1000);
+  await phone.settle();
+  save(phone, 'annotations', { chat, card, ended });
+}
+
 async function createEncrypted() {
   const crypto = () => new LibraryProcess();
   const [phone, peer] = [await startApp('eve', crypto), await startApp('max', crypto)];
@@ -160,6 +195,7 @@ async function createEncrypted() {
 
 await createPlain();
 await createChannel();
+await createAnnotated();
 await createEncrypted();
 await server.kill('SIGTERM');
 archive(server.data, `${folder}/server.tar.gz`);

@@ -7,11 +7,13 @@ import { tapSettled } from './app.mjs';
 import { INPUT, message } from './conversations.mjs';
 import { startPhone } from './phone.mjs';
 
-export const RELEASES = ['1.3.0', '1.4.0', '1.5.0'];
+export const RELEASES = ['1.3.0', '1.4.0', '1.5.0', '2.0.0'];
 /** The releases whose set has an unsent file on the disk, a poll and a cleared chat. */
 export const SINCE_1_4 = RELEASES.slice(RELEASES.indexOf('1.4.0'));
 /** The releases whose set has a vote in a channel, and an unfinished download of `largeFile()`. */
 export const SINCE_1_5 = RELEASES.slice(RELEASES.indexOf('1.5.0'));
+/** The releases whose set has annotations, an agent's message and an ended chat. */
+export const SINCE_2_0 = RELEASES.slice(RELEASES.indexOf('2.0.0'));
 export const ACME = { tenant: 'acme' };
 
 /** The cache has separate room for files above 32 MiB. This content compresses well. */
