@@ -7,19 +7,25 @@ import { deserialize } from 'node:v8';
 import { gunzipSync } from 'node:zlib';
 import { callApi } from '../lib/api.mjs';
 import { until } from '../lib/cluster.mjs';
-import { hasSdk, needs, oldClient, PREVIOUS, RELEASES, startSavedServer } from '../sdk/lib/releases.mjs';
-import { sessionOf } from './lib/encryption/format.mjs';
+import { hasSdk, needs, oldClient, PREVIOUS, RELEASES, releasesWith, startSavedServer } from '../sdk/lib/releases.mjs';
+import { ENCRYPTED, sessionOf } from './lib/encryption/format.mjs';
 import { indexedClient } from './lib/encryption/indexed_client.mjs';
 import { createGroup, deliver, deviceOf, readHistory, SETTINGS, Site } from './lib/encryption/site.mjs';
 import { createDatabase } from './lib/indexeddb.mjs';
 
-// Eve runs the SDK in `folder`, and Max runs today's.
-async function assertContinues(t, release, folder) {
-  const { chat, devices, databases } = deserialize(gunzipSync(readFileSync(`tests/data/sdk/${release}/indexeddb.gz`)));
+/** Restores a release's databases. Returns what its set records, and its server, which is down. */
+async function restore(release) {
+  const { databases, ...saved } = deserialize(gunzipSync(readFileSync(`tests/data/sdk/${release}/indexeddb.gz`)));
   globalThis.indexedDB = new IDBFactory();
   for (const database of databases) await createDatabase(database);
   const server = await startSavedServer(release, { settings: SETTINGS });
   await server.kill('SIGTERM');
+  return { ...saved, server };
+}
+
+// Eve runs the SDK in `folder`, and Max runs today's.
+async function assertContinues(t, release, folder) {
+  const { chat, devices, server } = await restore(release);
   const [eve, max] = [await indexedClient(folder, server, 'eve'), await indexedClient('web/client', server, 'max')];
   t.after(() => Promise.all([eve.close(), max.close()]).then(() => server.stop()));
   assert.deepEqual([eve.chat(chat).encrypted, eve.pending.map(({ fields }) => fields.body)], [true, ['unsent']]);
@@ -41,6 +47,53 @@ async function assertContinues(t, release, folder) {
 
 for (const release of Object.keys(RELEASES))
   test(`the SDK continues from the rows and keys of ${release}`, (t) => assertContinues(t, release, 'web/client'));
+
+for (const [release] of releasesWith('conversions')) {
+  async function startKim(t) {
+    const { server, converted: chat } = await restore(release);
+    const kim = await indexedClient('web/client', server, 'kim');
+    t.after(() => kim.close().then(() => server.stop()));
+    const ask = async (type, fields) => (await callApi(server, server.token('kim'), type, fields)).frame;
+    const sent = async () => (await ask('history', { chat })).messages.filter(({ kind }) => kind === 'text');
+    const pendingOf = (wanted) => kim.pending.find(({ type }) => type === wanted);
+    async function goOnline() {
+      await server.start();
+      kim.networkChanged();
+      await kim.live();
+    }
+    return { kim, chat, sent, pendingOf, goOnline };
+  }
+
+  test(`the message that ${release} has queued behind a conversion is encrypted`, async (t) => {
+    const { kim, chat, sent, goOnline } = await startKim(t);
+    await goOnline();
+    await until('the outbox is sent', () => kim.pending.length === 0);
+    assert.deepEqual(
+      (await sent()).map(({ content_type }) => content_type),
+      [ENCRYPTED],
+    );
+    assert.deepEqual([await readHistory(kim, chat), kim.chat(chat).draft], [['behind'], 'secret']);
+  });
+
+  test(`a message of ${release} fails if its conversion is cancelled`, async (t) => {
+    const { kim, sent, pendingOf, goOnline } = await startKim(t);
+    assert.equal(await kim.cancel(pendingOf('chat.rules').id), true);
+    await goOnline();
+    const { name } = await until('the message fails', () => pendingOf('send')?.error);
+    assert.deepEqual([name, await sent()], ['encryption_required', []]);
+  });
+
+  test(`a message that ${release} has never transmitted can be cancelled`, async (t) => {
+    const { chat, server } = await restore(release);
+    const eve = await indexedClient('web/client', server, 'eve');
+    t.after(() => eve.close().then(() => server.stop()));
+    assert.equal(await eve.cancel(eve.pending[0].id), true);
+    await server.start();
+    eve.networkChanged();
+    await deliver(eve, chat, 'new', eve);
+    assert.deepEqual(await readHistory(eve, chat), ['from eve', 'from max', 'missed', 'new']);
+  });
+}
 
 const { release, commit } = PREVIOUS;
 

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { Client } from '../../web/client/node.js';
 import { caller } from '../lib/level10.mjs';
 import { DRIVERS } from './lib/drivers.mjs';
 import { showsState, withDevice } from './lib/exchange.mjs';
@@ -231,11 +232,6 @@ for (const [release] of releasesWith('votes')) {
       const app = new LiveDriver(command, server, `${sdk}-votes`, file);
       t.after(() => Promise.all([app.kill(), server.stop()]));
       const vote = (reaction) => ({ reactions: [{ reaction, count: 1, mine: true }] });
-      const showsChat = (id, fields) =>
-        app.shows(({ chats }) => {
-          assert.ok(chats.some(({ chat }) => chat === id));
-          return { chats: chats.map(({ chat }) => (chat === id ? fields : {})) };
-        });
 
       // While the server is down, only the file can supply the state.
       await server.kill('SIGTERM');
@@ -246,17 +242,67 @@ for (const [release] of releasesWith('votes')) {
         pending: [{}],
         changes: [{ type: 'chat.leave' }, { type: 'chat.clear' }],
       });
-      await showsChat(left, { role: 'none' });
+      await app.shows(({ chats }) => {
+        assert.ok(chats.some(({ chat }) => chat === left));
+        return { chats: chats.map(({ chat }) => (chat === left ? { role: 'none' } : {})) };
+      });
 
       await server.start();
       await app.call('network_changed', {});
       await app.shows({ messages: [{ kind: 'created' }, vote('1️⃣'), vote('2️⃣')], pending: [], changes: [] });
       const ann = caller(server, server.token('ann'));
       assert.equal((await ann('history', { chat: target })).messages.at(-1).body, 'forwarded');
-      // Only the era in its row lets the clear cover the entry of the leave.
+      // Only the era in its row lets the clear cover the entry of the leave, which ends the chat.
       const { kind, seq } = (await ann('history', { chat: source })).messages.at(-1);
       assert.equal(kind, 'left');
-      await showsChat(source, { cleared_seq: seq, cleared: true, last: null });
+      await app.shows({ chats: [{ chat: target }, { chat: channel }, { chat: left }] });
+      const { chats } = await caller(server, server.token(app.user))('heads', { chats: [source] });
+      assert.equal(chats[0].cleared_seq, seq);
+    });
+  }
+}
+
+for (const [release] of releasesWith('annotations')) {
+  for (const [sdk, build] of Object.entries(DRIVERS)) {
+    test(`the ${sdk} SDK keeps the contacts, annotations, ended chat and changed fields of ${release}`, async (t) => {
+      const [command, user] = [await build(), `${sdk}-annotations`];
+      const { file, chat, ended, forgotten } = unpackApp(release, user);
+      const server = await startSavedServer(release, { settings: { EDGE_EDIT_S: 0 } }); // the queued edit is years old
+      const app = new LiveDriver(command, server, user, file);
+      t.after(() => Promise.all([app.kill(), server.stop()]));
+      const direct = { chat, title: 'Annie', unread: 2 }; // the agent's message counts, and reads no other
+      const messages = [
+        { body: 'Servus', unedited: false, patched_keys: ['mood'], metadata: { mood: 'friendly' } },
+        { unedited: true, patched_keys: ['parley.buttons'], metadata: { 'parley.buttons': [{ label: 'Yes' }] } },
+        { sender: user, via: 'Calendar', keep_unread: true },
+      ];
+
+      // While the server is down, only the file can supply the state.
+      await server.kill('SIGTERM');
+      app.start();
+      await app.call('open', { chat });
+      await app.shows({
+        chats: [direct, { chat: forgotten }],
+        messages,
+        changes: [{ type: 'message.edit' }, { type: 'settings' }, { type: 'chat.delete' }],
+      });
+
+      await server.start();
+      await server.until('its own test login is over', () => server.output.includes('parley is up'));
+      await app.call('network_changed', {});
+      await app.shows({ chats: [direct], messages, changes: [] });
+      const tablet = new Client({ url: server.url, user, token: () => server.token(user), file: null });
+      t.after(() => tablet.close());
+      await tablet.connect();
+      await server.until('a new device has the settings', () => tablet.me.settings.hideRead);
+      assert.equal(tablet.me.settings.requests, true, "the queued request keeps the other device's change");
+
+      // No chat has needed the second contact so far.
+      const { chat: second } = await caller(server, server.token('bob'))('send', { to: user, body: 'hello' });
+      await caller(server, server.token('ann'))('chat.add', { chat: ended, members: [user] });
+      await app.shows({ chats: [{ chat: ended, role: 'member' }, { chat: second, title: 'Bobby' }, direct] });
+      await app.call('open', { chat: ended });
+      await app.shows({ messages: [{ kind: 'added' }], has_more: false });
     });
   }
 }

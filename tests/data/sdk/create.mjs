@@ -218,6 +218,60 @@ async function createVoteFile(sdk) {
   await tablet('message.react', { chat: channel, seq: polls[1], reaction: '2️⃣' });
 }
 
+/**
+ * Stores contacts, an ended chat, an annotated message and an agent's message. Then queues an edit of the annotated
+ * message, a change of one setting, and a deletion with `forget`.
+ * @param {string} sdk @param {string} key An API key with `admin`.
+ */
+async function createAnnotationFile(sdk, key) {
+  const user = `${sdk}-annotations`;
+  const delegated = server.command('token', user, '--agent', 'Calendar', '--send');
+  const credentials = [server.token('ann'), server.token(user), delegated, key];
+  const [ann, tablet, agent, backend] = credentials.map((credential) => caller(server, credential));
+  const app = new LiveDriver(await oldDriver(commit, sdk), server, user);
+  app.start();
+  await app.shows({ live: true });
+  const { chat: ended } = await ann('chat.create', { name: 'Ended', members: [user] });
+  await ann('send', { chat: ended, body: 'cleared' });
+  await app.shows({ chats: [{ last: { body: 'cleared' } }] });
+  await app.call('leave', { chat: ended });
+  await app.call('clear_chat', { chat: ended });
+  await app.shows({ chats: [], changes: [] });
+
+  const { chat: forgotten } = await tablet('chat.create', { name: 'Forgotten', members: ['ann'] });
+  await app.shows({ chats: [{ chat: forgotten }] });
+  await tablet('contact.add', { user: 'ann', name: 'Annie' });
+  await tablet('contact.add', { user: 'bob', name: 'Bobby' });
+  const { chat, seq } = await tablet('send', { to: 'ann', body: 'Hallo' });
+  await app.shows({ chats: [{ chat, title: 'Annie' }, {}] });
+  await app.call('open', { chat });
+  await app.shows({ messages: [{ body: 'Hallo' }] });
+  const metadata = { 'parley.translations': { en: 'Hello' }, mood: 'friendly' };
+  await backend('message.edit', { chat, seq, metadata_only: true, metadata_patch: metadata });
+  const card = await ann('send', { chat, body: 'Lunch?' });
+  const buttons = { 'parley.buttons': [{ id: 'yes', label: 'Yes' }] };
+  await backend('message.edit', { chat, seq: card.seq, metadata_only: true, metadata_patch: buttons });
+  await agent('send', { chat, body: 'away' });
+  await app.shows({ chats: [{ unread: 2 }, {}], messages: [{ metadata }, { metadata: buttons }, { via: 'Calendar' }] });
+
+  await server.kill('SIGTERM');
+  app.begin('edit', { chat, seq, body: 'Servus' });
+  app.begin('save_settings', { hide_read: true });
+  app.begin('delete_chat', { chat: forgotten, forget: true });
+  await app.shows({ changes: [{}, {}, {}] });
+  await app.call('cancel', { client_msg_id: 'none' }); // its result waits for the earlier writes
+  await app.kill();
+  saveApp(app, `${sdk}-annotations`, { chat, ended, forgotten });
+  await server.start();
+  await tablet('settings', { requests: true, changed: ['requests'] });
+}
+
+async function createAnnotationFiles() {
+  const key = server.command('key', 'make', 'annotator', '--rights', 'read,send,manage,admin');
+  await server.restart();
+  for (const sdk of Object.keys(DRIVERS)) await createAnnotationFile(sdk, key);
+}
+
 async function createTenantFiles() {
   const key = addFamily(server.data);
   const gateway = await Gateway.open(() => ({}));
@@ -263,6 +317,22 @@ async function createBotFolder(peer) {
   saveApp({ file }, BOT, { chat, devices: await botDevices(server) });
 }
 
+/** Queues the conversion of a group, and behind it a message and a draft. Returns the group. @param {string} sources */
+async function queueConversion(sources) {
+  const kim = await indexedClient(sources, server, 'kim');
+  await kim.encryption.loaded();
+  const fields = { name: 'Plain', members: ['ann'], history: 'from_join' };
+  const { chat } = await caller(server, server.token('kim'))('chat.create', fields);
+  await until('Kim has the group', () => kim.chat(chat));
+  await server.kill('SIGTERM');
+  // close() rejects these calls.
+  Promise.allSettled([kim.encryptChat(chat), kim.send({ chat, body: 'behind' }), kim.saveDraft(chat, 'secret')]);
+  await until('the draft is queued', () => kim.chat(chat).draft === 'secret');
+  await kim.close();
+  await server.start();
+  return chat;
+}
+
 async function createIndexedDb() {
   const sources = oldClient(commit);
   const [eve, max] = [await indexedClient(sources, server, 'eve'), await indexedClient(sources, server, 'max')];
@@ -278,8 +348,9 @@ async function createIndexedDb() {
   await server.start();
   await deliver(max, chat, 'missed', max); // in the Megolm session that Eve has stored
   await max.close();
+  const converted = await queueConversion(sources);
   const databases = await Promise.all((await indexedDB.databases()).map(({ name }) => readDatabase(name)));
-  writeFileSync(`${folder}/indexeddb.gz`, gzipSync(serialize({ chat, devices, databases })));
+  writeFileSync(`${folder}/indexeddb.gz`, gzipSync(serialize({ chat, converted, devices, databases })));
 }
 
 async function createOfflineFile() {
@@ -336,6 +407,7 @@ for (const sdk of PHONE_SDKS) await createKeyFile(sdk, peer);
 await createBotFolder(peer);
 await peer.close();
 for (const sdk of Object.keys(DRIVERS)) await createVoteFile(sdk);
+await createAnnotationFiles();
 await createTenantFiles();
 await server.kill('SIGTERM');
 archive(server.data, `${folder}/server.tar.gz`);

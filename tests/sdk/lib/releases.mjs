@@ -15,6 +15,7 @@ export const RELEASES = {
   '1.3.0': '3441083fcb7022c6699a64b2bdd55d21b07fcdb9',
   '1.4.0': '5ab93400911bd73f79bd83f0908e764eb46b51e8',
   '1.5.0': '0395aaea8a7ed5c34457633ce698151b7d9af3ca',
+  '2.0.0': 'b4ca7592012ffdd89d73e727c7e7a25fd5d54c86',
 };
 
 /** The last release. Only its programs must work with this one. */
@@ -22,7 +23,8 @@ export const PREVIOUS = { release: Object.keys(RELEASES).at(-1), commit: Object.
 
 // The first release whose folder has each kind of data. `threads` also stands for resumable uploads, and `keys` for
 // encryption in the phone SDKs. `polls` also stands for cleared chats and the stored tenant, and `votes` for a clear
-// that waits behind a leave.
+// that waits behind a leave. `annotations` also stands for an agent's message, ended chats and changed fields, and
+// `conversions` for the record that a message has never been transmitted.
 const ADDED_IN = {
   swift: '1.1.0',
   offline: '1.1.0',
@@ -33,6 +35,8 @@ const ADDED_IN = {
   bot: '1.3.0',
   polls: '1.4.0',
   votes: '1.5.0',
+  annotations: '2.0.0',
+  conversions: '2.0.0',
 };
 
 /** @param {string} release @param {string} sdk */

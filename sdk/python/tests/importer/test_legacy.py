@@ -9,7 +9,7 @@ def create_as_before(site, chat, owner, members, name):
     site.request("chat.create", chat=chat, as_=owner, name=name, members=members, metadata={"imported_from": chat})
 
 
-@pytest.mark.parametrize("release", ["1.1.0", "1.2.0", "1.3.0", "1.4.0", "1.5.0"])
+@pytest.mark.parametrize("release", ["1.1.0", "1.2.0", "1.3.0", "1.4.0", "1.5.0", "2.0.0"])
 def test_an_interrupted_import_of_an_earlier_release_continues(start_site, run, release):
     folder = ROOT / "tests/data/sdk" / release
     site = start_site(archive=folder / "import.tar.gz")
