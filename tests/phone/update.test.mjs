@@ -8,7 +8,16 @@ import { caller } from '../lib/level10.mjs';
 import { logIn, logOut, tapSettled } from './lib/app.mjs';
 import { button, message } from './lib/conversations.mjs';
 import { filesWith, storedFiles } from './lib/media.mjs';
-import { ACME, largeFile, RELEASES, SINCE_1_4, SINCE_1_5, SINCE_2_0, seeOldChat, startUpdated } from './lib/releases.mjs';
+import {
+  ACME,
+  largeFile,
+  RELEASES,
+  SINCE_1_4,
+  SINCE_1_5,
+  SINCE_2_0,
+  seeOldChat,
+  startUpdated,
+} from './lib/releases.mjs';
 
 async function assertDelivered(t, { server, phone, chat }) {
   await phone.see(message('Missed'));

@@ -471,25 +471,25 @@ test('after a navigation, a stalled first message keeps its place, unless its fi
   );
 });
 
-test('the unsent messages that release 1.5.0 has stored are sent in their order', async (t) => {
-  const { page, chat, receives } = await begin(t, 'cat');
+/** Writes five unsent messages as an earlier release has stored them. `orders` has the fields that order each one. */
+async function assertSendsOldMessages(t, user, orders) {
+  const { page, chat, receives } = await begin(t, user);
   await setOnline(false, page);
-  await page.evaluate(async (chat) => {
+  const store = async ({ user, chat, orders }) => {
     const { model } = await import('/app/model.js');
     const resultOf = (request) => new Promise((done) => (request.onsuccess = () => done(request.result)));
     const opening = indexedDB.open('parley first');
     opening.onupgradeneeded = () => opening.result.createObjectStore('parley first');
     const db = await resultOf(opening);
-    const start = Date.now() - 60000;
     for (const n of [4, 1, 2, 3, 5]) {
       const id = model.newMessageId();
-      const message = { id, fields: { chat, body: `old ${n}` }, atMs: start + n };
+      const message = { id, fields: { chat, body: `old ${n}` }, ...orders[n - 1] };
       const error = n === 5 ? { name: 'denied', message: 'denied', code: 1 } : undefined;
       if (n === 2 || n > 3) {
-        localStorage[`refused cat ${id}`] = JSON.stringify({ ...message, type: 'send', isPrivate: false, error });
+        localStorage[`refused ${user} ${id}`] = JSON.stringify({ ...message, type: 'send', isPrivate: false, error });
         continue;
       }
-      const key = `parley first cat uploads\n${id}`;
+      const key = `parley first ${user} uploads\n${id}`;
       const file = new File(['plan'], 'plan.pdf', { type: 'application/pdf' });
       const files = [
         { file, name: file.name, size: file.size, type: file.type, picture: null, address: '', isOriginal: false },
@@ -498,12 +498,24 @@ test('the unsent messages that release 1.5.0 has stored are sent in their order'
       await resultOf(db.transaction('parley first', 'readwrite').objectStore('parley first').put(files, key));
     }
     await resultOf(db.transaction('parley first').objectStore('parley first').count()); // follows the commits
-  }, chat);
+  };
+  await page.evaluate(store, { user, chat, orders });
   await reload(page);
   await sendText(page, 'new');
   await setOnline(true, page);
   await receives(['old 1', 'old 2', 'old 3', 'old 4', 'new']);
   assert.deepEqual(await page.locator('.bubble.failed .body').allTextContents(), ['old 5']);
+}
+const recentTimes = () => [1, 2, 3, 4, 5].map((n) => Date.now() - 60000 + 1000 * n);
+
+test('the unsent messages that release 1.5.0 has stored are sent in their order', (t) => {
+  const orders = recentTimes().map((atMs) => ({ atMs }));
+  return assertSendsOldMessages(t, 'cat', orders);
+});
+
+test('the unsent messages that release 2.0.0 has stored are sent by their positions, not their times', (t) => {
+  const orders = recentTimes().map((position, i, times) => ({ position, atMs: times.at(-1 - i) }));
+  return assertSendsOldMessages(t, 'cleo', orders);
 });
 
 test('elements keep the order after a navigation, and their chat list shows the waiting upload', async (t) => {
