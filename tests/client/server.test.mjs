@@ -297,6 +297,18 @@ test('a request with `changed` is sent only once the upgrade is known to be fina
   assert.deepEqual(paths, ['ping', 'settings', 'card.set']);
 });
 
+test('the features of a starting edge are checked again before a retry', async (t) => {
+  const responses = [
+    { type: 'pong', key_features: ['moderated', 'erase_chats'] },
+    { type: 'error', name: 'unavailable', retry: 'same' },
+    { type: 'pong', key_features: ['moderated'] },
+  ];
+  t.mock.method(globalThis, 'fetch', async () => Response.json(responses.shift()));
+  const backend = new Backend({ url: real.url, key });
+  await assert.rejects(backend.call('settings', { requests: true }), { name: 'unsupported' });
+  assert.deepEqual(responses, []);
+});
+
 test('a field that confines a request must have a value, even with strict: false', async (t) => {
   const { backend: client, bodies } = await proxy(t, [pass], { strict: false });
   const { chat } = await backend.call('chat.create', { members: ['ann'] });

@@ -108,6 +108,15 @@ def test_a_request_with_changed_is_sent_only_once_the_upgrade_is_known_to_be_fin
     assert types == ["ping", "ping", "status", "ping", "settings", "card.set"]
 
 
+def test_the_features_of_a_starting_edge_are_checked_again_before_a_retry(connect):
+    starting, running = ({"type": "pong", "key_features": ["moderated", *more]} for more in (["erase_chats"], []))
+    unavailable = {"type": "error", "name": "unavailable", "retry": "same"}
+    client = connect(proxy := Proxy(starting, unavailable, running))
+    with pytest.raises(ParleyError, match=r"^unsupported: .*finalize"):
+        client.request("settings", requests=True)
+    assert [request.url.path.removeprefix("/v1/") for request in proxy.requests] == ["ping", "settings", "ping"]
+
+
 def test_an_argument_that_cannot_be_sent_is_named(connect):
     client = connect(proxy := Proxy({}))
     for name, value in {"metadata": {"a": float("nan")}, "ts_ms": date.today(), "body": b"hi", "bdoy": "hi"}.items():

@@ -123,18 +123,21 @@ export class Backend {
     if (this.#tenant && request.tenant !== this.#tenant)
       throw invalid(`${type}.tenant: is ${request.tenant}, but this backend is for ${this.#tenant}`);
     request.changed ??= changedOf(type, request);
-    if (request.changed?.length && !this.#known.isFinalized) await this.#requireFinalized(request.tenant, signal);
     return this.#send(type, request, signal);
   }
 
   /**
-   * Until its upgrade is finalized, a server of 2.0 lacks `erase_chats`, and ignores `changed` even in a strict request.
-   * @param {string} [tenant] @param {AbortSignal} [signal]
+   * Sends a request with `changed` once. Until its upgrade is finalized, a server of 2.0 ignores that field even in a
+   * strict request, and lacks `erase_chats`. A starting edge lists every feature, so only a success ends the checks.
+   * @param {string} type @param {string} body @param {string} [tenant] @param {AbortSignal} [signal]
    */
-  async #requireFinalized(tenant, signal) {
-    const { keyFeatures } = await this.#send('ping', { tenant }, signal); // absent for a user's token
-    if (keyFeatures?.includes('erase_chats') === false) throw new ParleyError(NOT_FINALIZED);
-    this.#known.isFinalized = true;
+  async #postIfFinalized(type, body, tenant, signal) {
+    const pong = await this.#post('ping', JSON.stringify({ tenant }), signal);
+    if (pong.type === 'error') return pong;
+    if (pong.keyFeatures?.includes('erase_chats') === false) throw new ParleyError(NOT_FINALIZED);
+    const frame = await this.#post(type, body, signal);
+    this.#known.isFinalized ||= frame.type !== 'error';
+    return frame;
   }
 
   /** Sends a request, with retries. @param {string} type @param {Fields} request @param {AbortSignal} [signal] */
@@ -146,7 +149,9 @@ export class Backend {
     let mayHaveRun = false;
     for (let attempt = 0; ; attempt++) {
       signal?.throwIfAborted();
-      const frame = await this.#post(type, body, signal);
+      const frame = await (request.changed?.length && !this.#known.isFinalized
+        ? this.#postIfFinalized(type, body, request.tenant, signal)
+        : this.#post(type, body, signal));
       if (mayHaveRun) this.#afterLoss.add(frame);
       if (frame.type !== 'error') return frame;
       mayHaveRun ||= frame.name === 'offline' || frame.name === 'unavailable';

@@ -87,13 +87,6 @@ class Transport:
             raise ParleyError("invalid", message)
         return request
 
-    async def _require_finalized(self, tenant: str | None) -> None:
-        """Until its upgrade is finalized, a server of 2.0 lacks `erase_chats`, and silently ignores `changed`."""
-        pong = await self.request("ping", {"tenant": tenant} if tenant else {})
-        if "key_features" in pong and "erase_chats" not in pong["key_features"]:  # absent for a user's token
-            raise ParleyError("unsupported", _NOT_FINALIZED)
-        self._known["is_finalized"] = True
-
     async def request(self, type: str, arguments: Mapping[str, Any], failures: list[str] | None = None) -> Fields:
         """`failures` receives the error name of each failed attempt."""
         request = self.address(type, request_of(type, arguments))
@@ -101,15 +94,31 @@ class Transport:
         if changed := changed_of(type, request):
             request["changed"] = changed
         body = encode(type, request, strict=bool(arguments.get("strict")))
-        if request.get("changed") and not self._known["is_finalized"]:
-            await self._require_finalized(request.get("tenant"))
+
+        async def attempt() -> Fields:
+            if request.get("changed") and not self._known["is_finalized"]:
+                return await self._post_if_finalized(type, body, request.get("tenant"))
+            return await self._post(type, body)
+
         try:
-            frame = await self.retry(lambda: self._post(type, body), failures=failures)
+            frame = await self.retry(attempt, failures=failures)
         except ParleyError as error:
             error.client_msg_id = request.get("client_msg_id")
             raise
         if ignored := frame.get("ignored_fields"):
             warn(f"{type}: the server ignored the unknown fields {', '.join(ignored)}")
+        return frame
+
+    async def _post_if_finalized(self, type: str, body: bytes, tenant: str | None) -> Fields:
+        """Until its upgrade is finalized, a server of 2.0 silently ignores `changed`, and lacks `erase_chats`.
+
+        A starting edge lists every feature, so only a success ends the checks.
+        """
+        pong = await self._post("ping", encode("ping", {"tenant": tenant} if tenant else {}, strict=False))
+        if "key_features" in pong and "erase_chats" not in pong["key_features"]:  # absent for a user's token
+            raise ParleyError("unsupported", _NOT_FINALIZED)
+        frame = await self._post(type, body)
+        self._known["is_finalized"] = True
         return frame
 
     async def _post(self, type: str, body: bytes) -> Fields:
