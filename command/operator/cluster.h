@@ -59,10 +59,12 @@ int cmd_cluster_replace_message(cmd_cluster *c, const char *chat, uint64_t seq);
  * cluster that is below the minimum level rises only to that, which its nodes of the previous release support. */
 int cmd_cluster_finalize(cmd_cluster *c);
 /* Succeeds if nodes can be restarted with this release one at a time, and can go back afterwards. Returns 3 if the
- * cluster's level is unknown. */
+ * cluster is too old, and 1 if its level is unknown. */
 int cmd_cluster_check_upgrade(cmd_cluster *c);
 /* Returns why the cluster of the last poll is too old for that, or NULL. */
 const char *cmd_cluster_upgrade_obstacle(const cmd_cluster *c);
+/* Returns true if the last poll found a cluster whose upgrade to the previous release is not finalized. */
+bool cmd_cluster_is_below_minimum(const cmd_cluster *c);
 
 /* Selects the slots to move to a shard. If `count` is 0, the slots from `first` to `last` are moved. Otherwise `count`
  * slots are moved one by one, each from whichever other shard has the most slots at that moment. With `fills`,

@@ -14,7 +14,7 @@
 
 /* ---- check-upgrade ---- */
 
-static bool is_below_minimum(const cmd_cluster *c)
+bool cmd_cluster_is_below_minimum(const cmd_cluster *c)
 {
     const uint64_t level = cmd_view_level(c->view);
     return level > 0 && level < STORE_GROUP_LEVEL_MIN;
@@ -26,7 +26,7 @@ const char *cmd_cluster_upgrade_obstacle(const cmd_cluster *c)
         return "a node runs a release before " MESH_PREVIOUS_VERSION ", which cannot run beside this one; "
                "back up, stop all nodes, and then start this release";
     }
-    return is_below_minimum(c) ? CMD_UPGRADE_UNFINISHED : NULL;
+    return cmd_cluster_is_below_minimum(c) ? CMD_UPGRADE_UNFINISHED : NULL;
 }
 
 int cmd_cluster_check_upgrade(cmd_cluster *c)
@@ -56,7 +56,7 @@ static bool is_previous_upgrade(const cmd_cluster *c)
     for (size_t i = 0; i < cmd_view_nodes(c->view); i++) {
         has_previous = has_previous || cmd_view_node(c->view, (mesh_peer)i)->supported_level == STORE_GROUP_LEVEL_MIN;
     }
-    return has_previous && is_below_minimum(c);
+    return has_previous && cmd_cluster_is_below_minimum(c);
 }
 
 /* Returns true if every node is known to support `level`, and no later release. Otherwise prints the other nodes. */

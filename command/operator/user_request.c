@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "command/node/args.h"
+#include "command/node/upgrade.h"
 #include "command/operator/user.h"
 #include "mesh/msg/level.h"
 #include "mesh/os/loop.h"
@@ -70,6 +71,10 @@ bool cmd_user_has_leader(const cmd_user *u, const char *id)
 /* Returns false after printing an error if the cluster's level is too low for msg. */
 static bool check_level(const cmd_user *u, const Mesh__Msg *msg)
 {
+    if (cmd_cluster_is_below_minimum(&u->cluster)) {
+        cmd_args_fail(CMD_UPGRADE_UNFINISHED);
+        return false;
+    }
     const mesh_level_rule *rule = mesh_level_unmet(msg, (uint32_t)cmd_view_level(u->cluster.view));
     if (rule != NULL) {
         cmd_args_fail(MESH_LEVEL_ERROR, rule->feature);

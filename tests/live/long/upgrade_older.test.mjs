@@ -120,6 +120,9 @@ for (const [release, binary] of Object.entries({ '2.0.0': previous.binary, 'this
     const { cluster } = site;
     await rollTo(cluster, previous.binary);
     await assertRollRefused(site, /the upgrade to 2\.0\.0 is not finalized; run `parley cluster finalize`/);
+    const erasure = await attempt(cluster, 'tenant', 'erase', 'default', '--yes');
+    assert.equal(erasure.code, 1);
+    assert.match(erasure.text, /the upgrade to 2\.0\.0 is not finalized/);
     execFileSync(binary, ['cluster', 'finalize', '--data', cluster.data]);
     await command(cluster, 'cluster', 'check-upgrade');
     await rollTo(cluster, parley);
