@@ -9,7 +9,7 @@ const PLACEMENT = [
 ];
 
 /** Runs `parley config ARGS`, and returns the printed settings by name. A path is reduced to its last part. */
-function printedSettings(binary, ...args) {
+export function printedSettings(binary, ...args) {
   const text = execFileSync(binary, ['config', ...args], { encoding: 'utf8', stdio: 'pipe' });
   const settings = {};
   let section;

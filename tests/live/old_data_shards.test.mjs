@@ -2,9 +2,11 @@
 // with a paused shard. Each shard has one of the users and one of their groups. tests/data/formats/README.md describes
 // the data sets.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Cluster, tempDir } from '../lib/cluster.mjs';
+import { Cluster, parley, tempDir } from '../lib/cluster.mjs';
 import { Api, attempt, command } from '../lib/cold.mjs';
 import * as v16 from '../lib/level16.mjs';
 import {
@@ -123,6 +125,38 @@ test(`the first start on ${SET} brings the retention periods into effect in both
   await v16.assertPeriodsInEffect(join(cluster.data, 'store1'));
   await v16.assertPeriodsInEffect(join(cluster.data, 'store2'), { hasFiles: false });
 });
+
+for (const store of ['store1', 'store2']) {
+  test(`${store} is recovered from its copy of ${COMMIT} after the upgrade is finalized`, async (t) => {
+    const cluster = await makeCluster(t);
+    const { users, acknowledged } = unpackCluster(SET, cluster);
+    const [data, copy] = [store, 'copy'].map((name) => join(cluster.data, name));
+    cpSync(data, copy, { recursive: true });
+    for (const name of cluster.names()) cluster.start(name);
+    await cluster.green();
+    await assertLevel(cluster, numbers().level_min);
+    await command(cluster, 'cluster', 'finalize');
+
+    async function sendEverywhere(body) {
+      const phones = await Promise.all(users.map((user) => Session.open(cluster, user, body)));
+      for (const chat of chatsOf(acknowledged)) {
+        const ack = await new Api(cluster, cluster.token(users[0])).call('send', { chat, client_msg_id: body, body });
+        for (const phone of phones) await phone.frame('the new entry', (entry) => entry.message_id === ack.message_id);
+      }
+      for (const phone of phones) phone.close();
+    }
+    await sendEverywhere('lost');
+    await cluster.term(store);
+    rmSync(data, { recursive: true });
+    renameSync(copy, data);
+    execFileSync(parley, ['store', 'new-era', data]);
+    cluster.start(store);
+    await cluster.green();
+    if (store === 'store1') await command(cluster, 'cluster', 'finalize'); // shard 0 holds the cluster's level
+    await assertLevel(cluster, numbers().level);
+    await sendEverywhere('recovered');
+  });
+}
 
 test(`a shard that ${PAUSED_COMMIT} has paused stays paused, until its reconciliation is finished`, async (t) => {
   const cluster = await makeCluster(t, 3);

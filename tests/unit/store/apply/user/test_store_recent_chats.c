@@ -120,6 +120,7 @@ TEST(list_by_id_has_one_chat_unless_it_asks_for_more)
     ask.limit = 3;
     ask.after = fixture_qualify(r, "c1");
     const Mesh__UserChatPage *page = fixture_call(r, &msg)->user_chat_page;
+    assert_true(page->has_records); /* otherwise an edge of the previous release exports none */
     assert_int_equal(page->n_chats, 3);
     assert_string_equal(page->chats[0]->chat, fixture_qualify(r, "c2"));
     assert_string_equal(page->chats[2]->chat, fixture_qualify(r, "c4"));
