@@ -172,7 +172,7 @@ export class Parley extends EventTarget {
       set: (call, ms) => setTimeout(call, ms),
       clear: (timer) => clearTimeout(/** @type {number} */ (timer)),
     };
-    // The server lists its features only for a client that declares one. Declaring `forget` enables nothing.
+    // The server lists its features only for a client that declares one. `forget` enables no further kind of frame.
     const declared = [...(features ?? []), 'forget'];
     const session = new Session({ device, attempt, features: declared, random: Math.random, wall: clock.wall });
     this.#driver = new ConnectionDriver(session, {
