@@ -165,6 +165,7 @@ step_tsc-phone() {
 # - Never suppress syntaxError or unknownMacro. Define the macro instead: --library=bsd covers <sys/queue.h>,
 #   except for its loops.
 # - A file that reaches an #error is reported only at the level "information". RAFT_VERSION_NUMBER avoids one such #error.
+# - An attribute hides an enum's values without any message, so MESH_NODISCARD is empty.
 # - --force checks every #ifdef configuration. Without it, -D selects a single one.
 # - With more than one job, the cross-file analysis runs only if there is a build directory. It starts empty: no caching.
 # System headers and generated protobuf headers are left out on purpose: the latter slow the analysis down severalfold.
@@ -174,7 +175,7 @@ step_cppcheck() (
     trap 'rm -rf "$analysis"' EXIT
     if ! findings=$(files '\.c$' | cppcheck --file-list=- --quiet --std=c11 --library=bsd --force -I. \
         -j "$jobs" --cppcheck-build-dir="$analysis" --enable=warning,portability,information --inline-suppr \
-        -DRAFT_VERSION_NUMBER=2201 '-DTAILQ_FOREACH(item,head,field)=while((item=next_item(head)))' \
+        -DRAFT_VERSION_NUMBER=2201 -DMESH_NODISCARD= '-DTAILQ_FOREACH(item,head,field)=while((item=next_item(head)))' \
         --suppress=missingInclude --suppress=missingIncludeSystem --suppress=unmatchedSuppression \
         --template='{file}:{line}: {message} [{id}]' --template-location='    {file}:{line}: {info}' 2>&1) || [ -n "$findings" ]; then
         echo "$findings"

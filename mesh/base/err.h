@@ -9,12 +9,12 @@
 #ifndef MESH_ERR_H
 #define MESH_ERR_H
 
-/* A caller must use every mesh_err, or cast it to void. gcc accepts no such cast for MESH_MUST, which marks the results
- * that are never safe to ignore, such as those of durable writes, verification and decryption. */
-#define MESH_MUST __attribute__((warn_unused_result))
+/* A caller must use every mesh_err, or cast it to void. cppcheck cannot parse the attribute, so lint leaves it out. */
+#ifndef MESH_NODISCARD
+#define MESH_NODISCARD [[nodiscard]]
+#endif
 
-/* clang-format off */
-typedef enum [[nodiscard]] mesh_err {
+typedef enum MESH_NODISCARD mesh_err {
     MESH_OK = 0,
     MESH_AGAIN,       /* no result yet; retry later */
     MESH_FULL,        /* a limit was reached; nothing changed */
@@ -31,9 +31,13 @@ typedef enum [[nodiscard]] mesh_err {
     MESH_UNSUPPORTED, /* unsupported version or feature */
     MESH_ERRS
 } mesh_err;
-/* clang-format on */
 
-/* Returns the lower-case name of err, never NULL. */
+/* Returns the lower-case name of err, such as "not_found", for log lines and error messages. The result is static, and
+ * never NULL. */
 const char *mesh_err_name(mesh_err err);
+
+/* Marks a result that is never safe to ignore, such as that of a durable write, a verification or a decryption. gcc
+ * accepts no cast to void for it. */
+#define MESH_MUST __attribute__((warn_unused_result))
 
 #endif

@@ -385,6 +385,12 @@ test('code that cppcheck cannot analyse fails lint', () => {
   for (const [file, , id] of cases) assertReported(output, [file], `^FILE:.*${id}`);
 });
 
+test('cppcheck knows the values of mesh_err', () => {
+  const text = `#include "mesh/base/err.h"\n${OUT_OF_BOUNDS.replace('return a[2]', 'return a[MESH_IO]')}`;
+  appendFileSync(join(copy, 'planted_enum.c'), text);
+  assertReported(lint(['cppcheck'], ['planted_enum.c']).output, ['planted_enum.c'], '^FILE:.*arrayIndexOutOfBounds');
+});
+
 test('cppcheck follows calls across files', () => {
   const planted = {
     'planted_call.h': 'int planted(int *p);\n',
