@@ -348,7 +348,10 @@ for stage in "$@"; do
         start_in_background lint_done lint scripts/lint.sh "${steps[@]}"
         ;;
     background:*)
-        start_in_background background_stage_done "${stage#*:}" env TEST_SECONDS=3600 scripts/run-tests.sh "$build" "${stage#*:}"
+        # Recording where memory was allocated takes a fifth of the time. A failure here repeats, with whole stacks, in a
+        # run of its own.
+        start_in_background background_stage_done "${stage#*:}" env TEST_SECONDS=3600 \
+            ASAN_OPTIONS="$ASAN_OPTIONS:malloc_context_size=2" scripts/run-tests.sh "$build" "${stage#*:}"
         ;;
     unit | simulation)
         for t in $(find tests/"$stage" -name 'test_*.c' | sort); do

@@ -1,5 +1,6 @@
 // Restores and continues the continuous archives and the backups that earlier releases wrote.
-// tests/data/formats/README.md describes the data sets.
+// tests/data/formats/README.md describes the data sets. Run these tests after a change to command/archive,
+// command/restore or store/archive.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';

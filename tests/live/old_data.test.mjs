@@ -1,5 +1,6 @@
 // Starts the current server on data directories that earlier versions wrote, and on backups of them.
 // tests/data/formats/README.md describes the data sets and explains why these tests do not depend on the date.
+// Run them after a change to store/apply, store/kv or proto/store.proto.
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
