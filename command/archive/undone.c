@@ -11,12 +11,12 @@
 #include "mesh/base/num.h"
 #include "mesh/msg/invite.h"
 #include "mesh/msg/keys_request.h"
+#include "store/apply/access/invite_rows.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/invite_rows.h"
 #include "store/apply/user/account.h"
-#include "store/apply/user/apply_device.h"
-#include "store/apply/user/ban_cleanup.h"
+#include "store/apply/user/bans/ban_cleanup.h"
+#include "store/apply/user/devices/apply_device.h"
 #include "store/kv/scan.h"
 
 #define ID_SIZE 64

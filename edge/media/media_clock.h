@@ -13,9 +13,9 @@
  * EDGE_MEDIA_CLOCK_DISTRUST_MS. In that case the edge adopts the system time. It assumes that the hosts really were
  * down during the jump, or that the retention clock was incorrect.
  *
- * Messages use similar rules (store/apply/common/retention_clock.h). An S3 bucket needs no retention clock, because an
- * edge whose clock is far off cannot delete anything there: S3 rejects signatures that have expired or are dated more
- * than 15 minutes ahead. */
+ * Messages use similar rules (store/apply/retention/retention_clock.h). An S3 bucket needs no retention clock, because
+ * an edge whose clock is far off cannot delete anything there: S3 rejects signatures that have expired or are dated
+ * more than 15 minutes ahead. */
 #ifndef EDGE_MEDIA_CLOCK_H
 #define EDGE_MEDIA_CLOCK_H
 

@@ -1,5 +1,5 @@
-/* The error messages and events with which clients learn of a tenant-wide user ban (store/apply/user/user_ban.h), or of
- * a restriction: a mute or ban in one chat (store/apply/common/bans.h). */
+/* The error messages and events with which clients learn of a tenant-wide user ban (store/apply/user/bans/user_ban.h),
+ * or of a restriction: a mute or ban in one chat (store/apply/access/bans.h). */
 #ifndef EDGE_USER_BAN_H
 #define EDGE_USER_BAN_H
 

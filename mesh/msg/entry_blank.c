@@ -1,7 +1,7 @@
 /* Blanks chat entries. */
 #include "mesh/msg/entry_blank.h"
 
-#include <stdbool.h>
+#include <string.h>
 
 #define SKEW_MS 30000
 
@@ -24,6 +24,18 @@ void mesh_entry_blank(Mesh__Entry *entry)
     entry->edited_ms = 0;
     entry->edited_seq = 0;
     entry->piece_hash = 0;
+}
+
+bool mesh_entry_blank_mention(Mesh__Entry *entry, const char *user)
+{
+    size_t n = 0, before = entry->n_mentions;
+    for (size_t i = 0; i < before; i++) {
+        if (strcmp(entry->mentions[i], user) != 0) {
+            entry->mentions[n++] = entry->mentions[i];
+        }
+    }
+    entry->n_mentions = n;
+    return n < before;
 }
 
 void mesh_entry_blank_quote_if_overdue(Mesh__Quote *quote, uint64_t now_ms)

@@ -2,11 +2,15 @@
 #ifndef MESH_ENTRY_BLANK_H
 #define MESH_ENTRY_BLANK_H
 
+#include <stdbool.h>
+
 #include "mesh.pb-c.h"
 
 /* Turns a message, or an edit of it, into a deleted one. Danger: log entry handlers call this function. To change it,
  * follow rule 6 in proto/README.md. */
 void mesh_entry_blank(Mesh__Entry *entry);
+/* Removes the user from the entry's mentions. Returns true if the entry changed. */
+bool mesh_entry_blank_mention(Mesh__Entry *entry, const char *user);
 /* Blanks a message, edit or quote whose timer has ended. Readers cannot rely on the deletion, because the chat's shard
  * may have just started, be down or behind, or have lost the message in a salvage. The result depends on the reader's
  * clock, so log entry handlers must not call this function. */

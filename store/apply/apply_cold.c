@@ -6,12 +6,12 @@
 #include "store/apply/chat/messages/cold_jobs.h"
 #include "store/apply/chat/messages/cold_select.h"
 #include "store/apply/cold/cold_block.h"
+#include "store/apply/cold/cold_due.h"
+#include "store/apply/cold/cold_ids.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/common/cold_due.h"
-#include "store/apply/common/cold_ids.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/retention_rules.h"
-#include "store/apply/common/search_index.h"
+#include "store/apply/retention/retention_rules.h"
+#include "store/apply/search/search_index.h"
 
 /* ---- validation ---- */
 

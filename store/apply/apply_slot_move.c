@@ -5,20 +5,20 @@
 #include <string.h>
 
 #include "mesh/version.h"
-#include "store/apply/common/copy.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/tenant_index.h"
-#include "store/apply/common/trusted_time.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/reconcile/reconciliation.h"
+#include "store/apply/retention/trusted_time.h"
 #include "store/apply/slot_cleanup.h"
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
-#include "store/apply/user/erase_names.h"
-#include "store/apply/user/inbox_legacy.h"
-#include "store/apply/user/inbox_row.h"
+#include "store/apply/tenant/tenant_index.h"
+#include "store/apply/user/inbox/copy.h"
+#include "store/apply/user/inbox/erase_names.h"
+#include "store/apply/user/inbox/inbox_legacy.h"
+#include "store/apply/user/inbox/inbox_row.h"
 #include "store/kv/kv_rows.h"
 
 /* ---- source shard ---- */

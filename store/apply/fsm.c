@@ -23,9 +23,6 @@
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/search_journal.h"
-#include "store/apply/common/state_feed.h"
-#include "store/apply/common/trusted_time.h"
 #include "store/apply/identity.h"
 #include "store/apply/in_progress.h"
 #include "store/apply/message_types.h"
@@ -33,12 +30,15 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/notice_dispatch.h"
 #include "store/apply/prefetch.h"
+#include "store/apply/retention/trusted_time.h"
 #include "store/apply/row_repair.h"
+#include "store/apply/search/search_journal.h"
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/user/apply_inbox.h"
-#include "store/apply/user/inbox_sweep.h"
+#include "store/apply/user/inbox/inbox_sweep.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/state/state_feed.h"
 
 /* ---- rows written for each log entry ---- */
 

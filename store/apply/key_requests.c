@@ -7,14 +7,14 @@
 #include "mesh/msg/keys_request.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/state_feed.h"
 #include "store/apply/encryption/evicted.h"
 #include "store/apply/encryption/key_backup.h"
 #include "store/apply/encryption/mailbox.h"
 #include "store/apply/encryption/prekeys.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/user/blocks.h"
-#include "store/apply/user/key_directory.h"
+#include "store/apply/user/devices/key_directory.h"
+#include "store/apply/user/state/state_feed.h"
 #include "store/apply/validate_fields.h"
 
 #define MINUTE_MS 60000

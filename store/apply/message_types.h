@@ -49,7 +49,8 @@ typedef struct store_message_type {
     /* The body is a Send of a new message, as opposed to an imported one. The channel post rate applies to it, and it
      * can recreate a deleted direct chat. */
     bool posts;
-    /* It can add a user to a chat, or bring a message or mention, so blocks apply (store/apply/user/block_policy.h). */
+    /* It can add a user to a chat, or bring a message or mention, so blocks apply
+     * (store/apply/user/state/block_policy.h). */
     bool reaches_users;
 } store_message_type;
 

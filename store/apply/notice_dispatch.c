@@ -19,11 +19,11 @@
 #include "store/apply/chat/webhook_undelivered.h"
 #include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
 #include "store/apply/encryption/keyring.h"
-#include "store/apply/user/ban_cleanup.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/user/bans/ban_cleanup.h"
 #include "store/apply/user/blocks.h"
-#include "store/apply/user/forwards.h"
+#include "store/apply/user/erasure/forwards.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
 
@@ -90,7 +90,7 @@ static bool is_chained(const Mesh__Marks *marks)
  * - a notice of a chain, because the next step must wait for a later Raft log entry
  * - a notice that a user left a direct chat, if earlier entries of that chat have not reached the inbox yet
  * - a notice about a channel, a thread, or being blocked or unblocked, because it must pass through the user's router
- * - a notice with an author, because the leader must add the tenant's policy (store/apply/user/block_policy.h)
+ * - a notice with an author, because the leader must add the tenant's policy (store/apply/user/state/block_policy.h)
  */
 static void apply_local(store_fsm *fsm)
 {

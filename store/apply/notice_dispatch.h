@@ -1,4 +1,4 @@
-/* Dispatches notices (store/apply/common/notice.h) to the chat and user modules. */
+/* Dispatches notices (store/apply/notice/notice.h) to the chat and user modules. */
 #ifndef STORE_NOTICE_DISPATCH_H
 #define STORE_NOTICE_DISPATCH_H
 

@@ -1,4 +1,4 @@
-/* Classifies each field of a notice (Mesh__Marks; see store/apply/common/notice.h): the feature level that it needs,
+/* Classifies each field of a notice (Mesh__Marks; see store/apply/notice/notice.h): the feature level that it needs,
  * and whether a disk that is low on space accepts it. A unit test fails until a new field has its row. */
 #ifndef STORE_NOTICE_FIELDS_H
 #define STORE_NOTICE_FIELDS_H

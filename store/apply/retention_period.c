@@ -8,9 +8,9 @@
 #include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/retention_clock.h"
-#include "store/apply/common/retention_rules.h"
-#include "store/apply/common/trusted_time.h"
+#include "store/apply/retention/retention_clock.h"
+#include "store/apply/retention/retention_rules.h"
+#include "store/apply/retention/trusted_time.h"
 #include "store/kv/row.h"
 
 #define MESSAGES MESH__RETENTION_KIND__RETENTION_MESSAGES

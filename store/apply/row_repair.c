@@ -6,7 +6,7 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/search_index.h"
+#include "store/apply/search/search_index.h"
 
 #define NEIGHBORS 64 /* rows that are tried on each side of a bad message */
 

@@ -5,13 +5,13 @@
 #include "mesh/version.h"
 #include "store/apply/cold/cold_block.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/common/copy.h"
 #include "store/apply/common/names.h"
-#include "store/apply/common/tenant_index.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/slot_rows.h"
-#include "store/apply/user/inbox_legacy.h"
-#include "store/apply/user/inbox_row.h"
+#include "store/apply/tenant/tenant_index.h"
+#include "store/apply/user/inbox/copy.h"
+#include "store/apply/user/inbox/inbox_legacy.h"
+#include "store/apply/user/inbox/inbox_row.h"
 
 /* When the old shard deletes a moved slot's chat entries, it keeps copies of those that its inboxes still reference.
  * This is the limit on bytes copied per cleanup step (SlotGone). Danger: this value affects how log entries are

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "mesh/msg/content_check.h"
-#include "store/apply/common/copy.h"
-#include "store/apply/common/copy_merge.h"
 #include "store/apply/slot_rows.h"
-#include "store/apply/user/erase_names.h"
+#include "store/apply/user/inbox/copy.h"
+#include "store/apply/user/inbox/copy_merge.h"
+#include "store/apply/user/inbox/erase_names.h"
 #include "store/kv/kv_rows.h"
 #include "store/kv/omap.h"
 

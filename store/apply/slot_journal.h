@@ -9,7 +9,7 @@
  * leader can therefore resume the transfer from the last key that was sent.
  *
  * The journal also lists all edits, deletions, erasures and expiries that reach the old shard. The new shard needs them
- * because it keeps a copy of the chat entry for each inbox row that it receives (store/apply/common/copy.h). The
+ * because it keeps a copy of the chat entry for each inbox row that it receives (store/apply/user/inbox/copy.h). The
  * original can change without any write to the moving slot. For example, a message can be edited in another slot's chat
  * after the user has left that chat. */
 #ifndef STORE_SLOT_JOURNAL_H

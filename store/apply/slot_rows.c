@@ -11,10 +11,10 @@
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
-#include "store/apply/common/retention_rules.h"
 #include "store/apply/model/fsm_state.h"
-#include "store/apply/user/erase_names.h"
-#include "store/apply/user/inbox_row.h"
+#include "store/apply/retention/retention_rules.h"
+#include "store/apply/user/inbox/erase_names.h"
+#include "store/apply/user/inbox/inbox_row.h"
 #include "store/kv/kv_rows.h"
 
 /* ---- the slot row ---- */

@@ -16,7 +16,7 @@
 #define STORE_COLD_RANGE_PACK_WAIT_DAYS 180
 /* Most chats have a few old entries that fill no block, and reading those of every chat would take longer than a day.
  * The daily pass does that, and writes packs, once in this many days for each slot. On the other days it reads only the
- * chats that have filled a new block (store/apply/common/cold_due.h). */
+ * chats that have filled a new block (store/apply/cold/cold_due.h). */
 #define STORE_COLD_RANGE_ALL_DAYS 7
 
 typedef struct store_cold_range {

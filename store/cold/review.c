@@ -5,8 +5,8 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/cold/cold_pack.h"
-#include "store/apply/common/retention_clock.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/retention/retention_clock.h"
 #include "store/cold/segment.h"
 
 /* ---- selecting segments ---- */

@@ -4,11 +4,11 @@
 
 #include "mesh/os/log.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/state_feed.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
-#include "store/apply/user/presence.h"
+#include "store/apply/user/presence/presence.h"
+#include "store/apply/user/state/state_feed.h"
 #include "store/core/core_state.h"
 #include "store/core/core_tenants.h"
 

@@ -117,7 +117,7 @@ struct store_core {
      * They wait so that the deletion can share a log entry with other writes. */
     mesh_ms done_since;
     /* When the leader next appends a no-op Raft log entry to advance the background work on inboxes; 0 if no work is
-     * pending. That work runs only when a log entry is applied (store/apply/user/inbox_sweep.h). */
+     * pending. That work runs only when a log entry is applied (store/apply/user/inbox/inbox_sweep.h). */
     mesh_ms sweep_due;
     store_batch *batch;
     mesh_ms submitted_at; /* when the last entry was submitted */
@@ -167,9 +167,9 @@ void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr);
 /* Announces this replica's leadership to every connected router. Shard 0 also sends the ring. */
 void store_core_notify_routers(store_core *core);
 void store_core_notify_router(store_core *core, mesh_peer router);
-/* Notifies routers of changes in who may see a user's presence (store/apply/user/presence.h). A request from one user
- * can change this for another user. Each change therefore goes both to `from`, the router that sent the request, and to
- * the affected user's router. Call it before responding to `from`. */
+/* Notifies routers of changes in who may see a user's presence (store/apply/user/presence/presence.h). A request from
+ * one user can change this for another user. Each change therefore goes both to `from`, the router that sent the
+ * request, and to the affected user's router. Call it before responding to `from`. */
 void store_core_watchers(store_core *core, mesh_peer from);
 /* Call after applying a Raft log entry that this leader submitted. If the entry changed a user's state feed, sends the
  * changes to that user's router. */

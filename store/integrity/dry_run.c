@@ -74,7 +74,7 @@ static void ignore_response(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Ms
     (void)answer;
 }
 
-/* Sets *starts_job_p if a message starts a job on its chat's copies (store/apply/user/erase_names.h). */
+/* Sets *starts_job_p if a message starts a job on its chat's copies (store/apply/user/inbox/erase_names.h). */
 static mesh_err try_frame(const store_fsm *fsm, mesh_slice frame, mesh_ms wall, bool *starts_job_p)
 {
     mesh_buf payload = { 0 };

@@ -38,7 +38,7 @@ void store_key_last_backup(store_key *key);
 void store_key_retention_period(store_key *key, unsigned kind); /* a Mesh__RetentionKind */
 void store_key_search_checkpoint(store_key *key);
 void store_key_search_journal(store_key *key, uint64_t index);
-/* Keys of the tenant index (store/apply/common/tenant_index.h). `tenant` ends at its first slash, if it has one. */
+/* Keys of the tenant index (store/apply/tenant/tenant_index.h). `tenant` ends at its first slash, if it has one. */
 void store_key_tenant_index(store_key *key, const char *tenant, char kind, mesh_slot slot);
 void store_key_tenant_index_fill(store_key *key);
 void store_key_generation(store_key *key);
@@ -72,7 +72,8 @@ void store_key_totals_unsure(store_key *key, mesh_slot slot, const char *user, c
 void store_key_device(store_key *key, mesh_slot slot, const char *user, const char *device);
 void store_key_devices(store_key *key, mesh_slot slot, const char *user);
 void store_key_user(store_key *key, mesh_slot slot, const char *user);
-/* Builds the key of one item in a user's state feed. `name` identifies the item (store/apply/common/state_feed.h). */
+/* Builds the key of one item in a user's state feed. `name` identifies the item
+ * (store/apply/user/state/state_feed.h). */
 void store_key_state(store_key *key, mesh_slot slot, const char *user, const char *name);
 void store_key_change(store_key *key, mesh_slot slot, const char *user, uint64_t state_seq);
 void store_key_changes(store_key *key, mesh_slot slot, const char *user);
@@ -129,13 +130,13 @@ void store_key_token(store_key *key, mesh_slot slot, const char *token);
 void store_key_push_result(store_key *key, mesh_slot slot, const char *user, uint64_t number);
 void store_key_push_results(store_key *key, mesh_slot slot, const char *user);
 /* Builds the key of the row that tracks a chat's pending deliveries for one webhook. The keys of the chat's queued
- * events for that webhook start with this key; see store/apply/common/webhook_queue.h. */
+ * events for that webhook start with this key; see store/apply/webhooks/webhook_queue.h. */
 void store_key_webhook(store_key *key, mesh_slot slot, const char *chat, const char *hook);
 void store_key_webhook_update(store_key *key, mesh_slot slot, const char *chat, const char *hook, unsigned kind,
                               const char *user, uint64_t seq);
 void store_key_webhook_queues(store_key *key); /* the prefix of all webhook queue rows */
 void store_key_webhooks(store_key *key);       /* the list of webhooks */
-/* Keys of store/apply/common/webhook_versions.h: a copy, and the prefix of a chat's copies for all webhooks. */
+/* Keys of store/apply/webhooks/webhook_versions.h: a copy, and the prefix of a chat's copies for all webhooks. */
 void store_key_webhook_copy(store_key *key, mesh_slot slot, const char *chat, const char *hook, uint64_t seq);
 void store_key_webhook_copies(store_key *key, mesh_slot slot, const char *chat);
 void store_key_large_avatar(store_key *key, mesh_slot slot, const char *user);

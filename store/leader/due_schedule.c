@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "mesh/base/num.h"
-#include "store/apply/common/due_index.h"
+#include "store/apply/retention/due_index.h"
 
 typedef struct step {
     store_fsm *fsm;

@@ -1,4 +1,4 @@
-/* Finds the rows of the due index (store/apply/common/due_index.h) whose time has come. Runs on the shard leader.
+/* Finds the rows of the due index (store/apply/retention/due_index.h) whose time has come. Runs on the shard leader.
  *
  * The leader remembers the earliest time in each slot, and reads the index only when one of these times has passed.
  * Slots take turns, and only one step is in the Raft log at a time, so a backlog does not block other requests. */

@@ -12,10 +12,10 @@
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/messages/redelivery.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/common/retention_clock.h"
-#include "store/apply/common/retention_rules.h"
+#include "store/apply/retention/retention_clock.h"
+#include "store/apply/retention/retention_rules.h"
 #include "store/apply/retention_period.h"
-#include "store/apply/user/inbox_retention.h"
+#include "store/apply/user/inbox/inbox_retention.h"
 
 /* The scan skips a row after this many consecutive Expire messages for it have deleted nothing. One attempt is not
  * enough. For example, an Expire deletes nothing if the same Raft log entry also contains a reply or an edit in that
@@ -262,7 +262,7 @@ static void build_expire(const store_retention_scan *e, const found *f, Mesh__Ms
     msg->expire->from = f->first;
 }
 
-/* Builds a Tick message in msg. The tick advances the retention clock (store/apply/common/retention_clock.h) by the
+/* Builds a Tick message in msg. The tick advances the retention clock (store/apply/retention/retention_clock.h) by the
  * time since this leader's previous tick or, for its first tick, since its leadership began. */
 static void tick(store_retention_scan *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg)
 {

@@ -16,8 +16,8 @@
  * The scan keeps no persistent state; a new leader starts over.
  *
  * Once per STORE_RETENTION_SCAN_EVERY_MS, the leader also appends a tick to the Raft log, which advances the retention
- * clock (store/apply/common/retention_clock.h). A new leader first waits for STORE_RETENTION_SCAN_FIRST_MS, because a
- * machine that has just booted may not have the correct time yet. */
+ * clock (store/apply/retention/retention_clock.h). A new leader first waits for STORE_RETENTION_SCAN_FIRST_MS, because
+ * a machine that has just booted may not have the correct time yet. */
 #ifndef STORE_RETENTION_SCAN_H
 #define STORE_RETENTION_SCAN_H
 

@@ -6,7 +6,7 @@
  * full queue has left out. With `store.search_index = off`, the pass removes the filters instead.
  *
  * A new leader restores the queue and the pass from the journal and the checkpoint
- * (store/apply/common/search_journal.h). It starts a pass if there is no checkpoint for its format, era and slots.
+ * (store/apply/search/search_journal.h). It starts a pass if there is no checkpoint for its format, era and slots.
  *
  * The pass goes from each chat's newest block down. It also runs when a slot has
  * arrived and when the queue has overflowed. It fetches a cold block that has no filter, one at a time. If that fails,

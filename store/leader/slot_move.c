@@ -7,9 +7,9 @@
 
 #include "mesh/base/alloc.h"
 #include "mesh/base/num.h"
-#include "store/apply/common/trusted_time.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/slot_move_state.h"
+#include "store/apply/retention/trusted_time.h"
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
 #include "store/integrity/row_format.h"

@@ -1,4 +1,4 @@
-/* Adds the users and chats that predate the tenant index to it (store/apply/common/tenant_index.h). Runs on the shard
+/* Adds the users and chats that predate the tenant index to it (store/apply/tenant/tenant_index.h). Runs on the shard
  * leader, which scans the rows in paced steps and logs what it finds, so the followers read nothing. The position is
  * part of each log entry, and a new leader continues from there. */
 #ifndef STORE_TENANT_INDEXER_H

@@ -9,8 +9,8 @@
 #include "mesh/base/num.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/retention_rules.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/retention/retention_rules.h"
 #include "store/outbox/outbox_state.h"
 
 #define LOAD_ITEMS 1024 /* maximum number of outbox items to load from the database per event loop iteration */

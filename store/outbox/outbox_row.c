@@ -7,9 +7,9 @@
 #include "mesh/base/array.h"
 #include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
+#include "store/apply/user/inbox/copy_merge.h"
 #include "store/outbox/outbox_state.h"
 
 #define POSITION(id) ((id) & ((1u << STORE_OUTBOX_ROW_SHIFT) - 1))

@@ -154,7 +154,7 @@ store_share *store_outbox_share_again(store_outbox *ob, const char *chat, uint64
  * entry's delivery finds the gap and fills it, so d need not stay open. */
 bool store_outbox_is_superseded(store_outbox *ob, const store_delivery *d, const Mesh__Delivered *delivered);
 
-/* ---- outbox_notices.c: items with notices for users and chats of other shards (store/apply/common/notice.h) ---- */
+/* ---- outbox_notices.c: items with notices for users and chats of other shards (store/apply/notice/notice.h) ---- */
 
 /* Decodes the notices (updates for other shards, such as read receipts) of an outbox item into the arena. On
  * corruption, returns NULL and sets fsm->error. */

@@ -1,4 +1,4 @@
-/* A shard keeps copies of chat entries whose originals are on other shards (store/apply/common/copy.h). This module
+/* A shard keeps copies of chat entries whose originals are on other shards (store/apply/user/inbox/copy.h). This module
  * corrects those copies during a restore, and has no other use.
  *
  * If the chat's shard was backed up before the copy's shard, the copy may contain an entry or an edit that the restored

@@ -19,7 +19,7 @@
 #include "store/apply/reconcile/chat_end.h"
 #include "store/apply/reconcile/rewind.h"
 #include "store/apply/user/blocks.h"
-#include "store/apply/user/unread.h"
+#include "store/apply/user/unread/unread.h"
 #include "store/kv/key.h"
 #include "store/kv/scan.h"
 #include "store/recovery/restore_channels.h"

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "mesh/msg/tenant_table.h"
-#include "store/apply/common/tenant_index.h"
-#include "store/apply/common/tenant_rows.h"
+#include "store/apply/tenant/tenant_index.h"
+#include "store/apply/tenant/tenant_rows.h"
 #include "store/kv/scan.h"
 
 static void suspend(mesh_tenant_table *table, const char *name, store_restore_suspension *suspension)

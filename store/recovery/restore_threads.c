@@ -5,7 +5,7 @@
 
 #include "mesh/wire/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/common/notice.h"
+#include "store/apply/notice/notice.h"
 #include "store/kv/scan.h"
 
 typedef struct repairer {

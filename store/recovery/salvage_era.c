@@ -67,8 +67,8 @@ static mesh_err forget_slot_eras(store_kv *kv, mesh_arena *arena, store_kv_batch
     return store_scan_close(&scan, MESH_OK);
 }
 
-/* Adds deletions of the stored unread totals (store/apply/user/totals.h) to batch. A restore or a salvage can change
- * the rows from which the totals were computed, so the store must compute them again. */
+/* Adds deletions of the stored unread totals (store/apply/user/unread/totals.h) to batch. A restore or a salvage can
+ * change the rows from which the totals were computed, so the store must compute them again. */
 static mesh_err forget_totals(store_kv *kv, store_kv_batch *batch)
 {
     store_scan scan = store_scan_table(kv, STORE_TABLE_TOTALS);

@@ -6,7 +6,7 @@
 
 #include "mesh/base/num.h"
 #include "store.pb-c.h"
-#include "store/apply/common/webhook_versions.h"
+#include "store/apply/webhooks/webhook_versions.h"
 #include "store/kv/row.h"
 
 typedef struct hex_key {

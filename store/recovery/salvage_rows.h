@@ -17,7 +17,7 @@ bool store_salvage_rows_may_drop(const store_key *key, char *why, size_t why_siz
  * MESH_NOT_FOUND if it does not exist; as store_kv_error. */
 mesh_err store_salvage_rows_drop(store_kv *kv, const store_key *keys, size_t n, FILE *report, char *why,
                                  size_t why_size);
-/* Has the background work of store/apply/user/inbox_sweep.h pass over bad rows. Errors: MESH_CORRUPT; as
+/* Has the background work of store/apply/user/inbox/inbox_sweep.h pass over bad rows. Errors: MESH_CORRUPT; as
  * store_kv_error. */
 mesh_err store_salvage_rows_skip_in_sweep(store_kv *kv);
 

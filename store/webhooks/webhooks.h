@@ -1,8 +1,8 @@
 /* Schedules webhook deliveries to the application's backend, with retries and exponential backoff. Runs on the shard
  * leader.
  *
- * Pending events are stored in rows (store/apply/common/webhook_queue.h). This module only tracks which chats to check
- * next. A chat is in one of these states:
+ * Pending events are stored in rows (store/apply/webhooks/webhook_queue.h). This module only tracks which chats to
+ * check next. A chat is in one of these states:
  *   - ready: it may have pending events. As soon as a push node and the webhook have capacity, the node gets a
  *     HookJob built from the current rows.
  *   - out: a push node has the job, for at most STORE_WEBHOOKS_TIMEOUT_MS. No other job is sent for this chat, so the

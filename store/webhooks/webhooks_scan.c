@@ -5,7 +5,7 @@
 
 #include "mesh/base/num.h"
 #include "mesh/os/log.h"
-#include "store/apply/common/webhook_versions.h"
+#include "store/apply/webhooks/webhook_versions.h"
 #include "store/webhooks/webhooks_state.h"
 
 void store_webhooks_scan(store_webhooks *h)

@@ -9,7 +9,7 @@
 #include "mesh/fairness/breaker.h"
 #include "mesh/fairness/fair_queue.h"
 #include "mesh/fairness/suspects.h"
-#include "store/apply/common/webhook_queue.h"
+#include "store/apply/webhooks/webhook_queue.h"
 #include "store/webhooks/webhooks.h"
 
 #define STORE_WEBHOOKS_ERROR_MAX 100 /* maximum length of a stored error text */

@@ -6,12 +6,12 @@
 #include "mesh/http/webhook_json.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
-#include "store/apply/common/webhook_queue.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
 #include "store/apply/read/read_webhook_job.h"
+#include "store/apply/webhooks/webhook_queue.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/simulator/kv_mem.h"
 

@@ -5,7 +5,7 @@
 #include "mesh/base/num.h"
 #include "mesh/link/link_priv.h"
 #include "mesh/version.h"
-#include "store/apply/common/tenant_index.h"
+#include "store/apply/tenant/tenant_index.h"
 #include "store/core/core.h"
 #include "store/core/core_state.h"
 #include "store/kv/scan.h"

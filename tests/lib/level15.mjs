@@ -175,7 +175,7 @@ export async function assertFeatures(site, features) {
   const readVotes = async () => {
     const { chats = [] } = await receiveAsBob(site, features, 'state');
     const { votes, voted_seqs } = chats.find(({ chat }) => chat === features.channel) ?? {};
-    // A new leader may repeat a notice, which then counts twice (store/apply/user/votes.h).
+    // A new leader may repeat a notice, which then counts twice (store/apply/user/state/votes.h).
     return { polls: [...new Set(voted_seqs)], unlisted: votes - voted_seqs?.length };
   };
   await untilEqual("the state of Bob's votes", readVotes, { polls: voted, unlisted: 0 });

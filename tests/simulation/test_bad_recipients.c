@@ -1,7 +1,7 @@
 /* A known bad row delays only its own user or chat, also where one write or delivery concerns many
  * (store/integrity/screen.h). */
 #include "scenario.h"
-#include "store/apply/common/state_feed.h"
+#include "store/apply/user/state/state_feed.h"
 #include "store/core/core_state.h"
 #include "tests/simulator/integrity.h"
 

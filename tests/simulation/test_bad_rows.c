@@ -1,7 +1,7 @@
 /* Rows that cannot be decoded: what users and operators see, and how the rows are repaired. test_bad_tables.c covers
  * every table. */
 #include "scenario.h"
-#include "store/apply/user/inbox_sweep.h"
+#include "store/apply/user/inbox/inbox_sweep.h"
 #include "store/core/core_state.h"
 #include "store/integrity/range.h"
 #include "store/kv/scan.h"

@@ -1,8 +1,9 @@
-/* Tests the clean-up after a ban (store/apply/user/ban_cleanup.h) at the size of a spam wave, and when it is late. */
+/* Tests the clean-up after a ban (store/apply/user/bans/ban_cleanup.h) at the size of a spam wave, and when it is
+ * late. */
 #include "scenario.h"
 
 #include "store/apply/model/metrics.h"
-#include "store/apply/user/ban_cleanup.h"
+#include "store/apply/user/bans/ban_cleanup.h"
 #include "store/core/core_state.h"
 
 #define SPAM "cheap coins"

@@ -3,7 +3,7 @@
 
 #include "mesh/text/ulid.h"
 #include "store/apply/cold/cold_block.h"
-#include "store/apply/common/cold_ids.h"
+#include "store/apply/cold/cold_ids.h"
 #include "store/core/core_state.h"
 #include "tests/simulation/scenario.h"
 #include "tests/simulator/cold.h"

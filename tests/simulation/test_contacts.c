@@ -1,6 +1,6 @@
 /* Presence visibility across the whole cluster, with store crashes and slot moves. */
 #include "store/apply/read/read.h"
-#include "store/apply/user/presence.h"
+#include "store/apply/user/presence/presence.h"
 #include "store/core/core_state.h"
 #include "tests/simulation/scenario.h"
 

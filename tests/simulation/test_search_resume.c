@@ -1,6 +1,6 @@
 /* A new leader continues the work of the search indexer, instead of visiting every chat again. */
 #include "mesh/version.h"
-#include "store/apply/common/search_journal.h"
+#include "store/apply/search/search_journal.h"
 #include "tests/simulation/search_world.h"
 
 #define CHATS 300

@@ -5,7 +5,7 @@
 #include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/chat/messages/followers.h"
-#include "store/apply/common/search_index.h"
+#include "store/apply/search/search_index.h"
 #include "store/apply/user/followed.h"
 #include "store/core/core_state.h"
 #include "store/kv/scan.h"

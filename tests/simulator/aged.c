@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "store/apply/chat/message_retention.h"
-#include "store/apply/common/copy.h"
-#include "store/apply/common/retention_rules.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/retention/retention_rules.h"
+#include "store/apply/user/inbox/copy.h"
 #include "store/core/core_state.h"
 #include "store/leader/retention_scan.h"
 #include "tests/simulator/impl.h"

@@ -1,5 +1,5 @@
-/* Checks the reference counts of the message copies that inbox rows point to (store/apply/common/copy.h). A count that
- * is too high keeps a copy forever. A count that is too low deletes a copy that an inbox still needs. */
+/* Checks the reference counts of the message copies that inbox rows point to (store/apply/user/inbox/copy.h). A count
+ * that is too high keeps a copy forever. A count that is too low deletes a copy that an inbox still needs. */
 #include "tests/simulator/impl.h"
 
 #include <inttypes.h>

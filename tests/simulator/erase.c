@@ -1,7 +1,7 @@
 /* Erases or bans a user as an operator's command does, and searches the rows for remaining data. */
 #include <string.h>
 
-#include "store/apply/user/erase.h"
+#include "store/apply/user/erasure/erase.h"
 #include "store/core/core_state.h"
 #include "tests/simulator/impl.h"
 

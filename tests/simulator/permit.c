@@ -1,5 +1,5 @@
-/* A short, independent model of the presence visibility rules in store/apply/user/presence.h. The model reads a user's
- * rows from the shard's leader, because the leader has every acknowledged change. */
+/* A short, independent model of the presence visibility rules in store/apply/user/presence/presence.h. The model reads
+ * a user's rows from the shard's leader, because the leader has every acknowledged change. */
 #include "tests/simulator/impl.h"
 
 #include <inttypes.h>

@@ -5,17 +5,17 @@
 
 #include "mesh/base/num.h"
 #include "mesh/version.h"
+#include "store/apply/access/bans.h"
+#include "store/apply/access/invite_rows.h"
 #include "store/apply/admission/ban_notice.h"
 #include "store/apply/admission/moderator.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/apply_chat.h"
 #include "store/apply/chat/erase_chat.h"
-#include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/invite_rows.h"
-#include "store/apply/common/notice.h"
 #include "store/apply/model/admin.h"
+#include "store/apply/notice/notice.h"
 
 /* Returns true if the requester's role is high enough to ban the target. The rule is the same as for removing a
  * member: the owner cannot be banned, and only the owner may ban an admin. */

@@ -1,5 +1,5 @@
 /* Handles the requests to ban or mute a user and to list a chat's bans. Bans are stored by
- * store/apply/common/bans.h. */
+ * store/apply/access/bans.h. */
 #ifndef STORE_APPLY_BAN_H
 #define STORE_APPLY_BAN_H
 

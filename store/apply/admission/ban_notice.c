@@ -3,12 +3,12 @@
 
 #include "mesh/base/num.h"
 #include "mesh/version.h"
+#include "store/apply/access/bans.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
-#include "store/apply/common/bans.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/state_feed.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/user/state/state_feed.h"
 
 static bool is_present(store_fsm *fsm, const store_chat *chat, const char *user)
 {

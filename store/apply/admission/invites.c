@@ -4,9 +4,9 @@
 #include <sodium.h>
 
 #include "mesh/msg/invite.h"
+#include "store/apply/access/invite_rows.h"
 #include "store/apply/admission/moderator.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/invite_rows.h"
 #include "store/apply/model/admin.h"
 
 /* Returns the index of the link whose hash starts with `prefix`, or list->n_invites if there is none. */

@@ -1,4 +1,4 @@
-/* Invite links of a group or channel, which store/apply/common/invite_rows.h stores. A store only ever sees the hash of
+/* Invite links of a group or channel, which store/apply/access/invite_rows.h stores. A store only ever sees the hash of
  * a link's secret. */
 #ifndef STORE_INVITES_H
 #define STORE_INVITES_H

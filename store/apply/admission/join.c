@@ -1,10 +1,10 @@
 /* Handles chat_join and chat_peek. A user who may not join gets FAULT_NOT_FOUND, as if the chat did not exist. */
 #include "store/apply/admission/join.h"
 
+#include "store/apply/access/bans.h"
 #include "store/apply/admission/invites.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/apply_chat.h"
-#include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/permissions.h"
 #include "store/apply/read/read.h"

@@ -1,14 +1,14 @@
 /* Checks a write against the bans, mutes and locks of its chat. */
 #include "store/apply/admission/restrictions.h"
 
+#include "store/apply/access/bans.h"
 #include "store/apply/admission/apply_ban.h"
 #include "store/apply/admission/invites.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
-#include "store/apply/common/bans.h"
-#include "store/apply/common/cold_ids.h"
+#include "store/apply/cold/cold_ids.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/retention_rules.h"
+#include "store/apply/retention/retention_rules.h"
 
 typedef struct request {
     bool restricted; /* a ban or mute can forbid the request */

@@ -1,8 +1,8 @@
 /* A channel's announcements: its newest posts that mention all subscribers.
  *
  * The channel keeps the list in its notice queue's row. Every notice carries the part that its recipient has not read,
- * and the subscriber's shard keeps the list of the newest notice (store/apply/user/mentions.h). Duplicate and late
- * notices thus cannot restore a mention that an edit or a deletion has removed. Needs feature level 12.
+ * and the subscriber's shard keeps the list of the newest notice (store/apply/user/unread/mentions.h). Duplicate and
+ * late notices thus cannot restore a mention that an edit or a deletion has removed. Needs feature level 12.
  *
  * The list has 20 posts, and the subscriber's shard keeps it apart from the user's other mentions. An edit or a
  * deletion removes the post from the list and starts a round. A conversion to a channel empties the list, which bounds

@@ -3,7 +3,7 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/retention_clock.h"
+#include "store/apply/retention/retention_clock.h"
 
 enum { REACTIONS, DEDUPE, COOLDOWNS, TABLES }; /* the tables that a cleanup pass visits, in order */
 

@@ -29,7 +29,7 @@ bool store_cleanup_covers(const store_chat *chat);
  * is already scheduled. */
 void store_cleanup_schedule(store_fsm *fsm, store_chat *chat);
 /* Returns true if store_cleanup_step has work to do. now_ms must come from the clock that expires messages
- * (store/apply/common/retention_clock.h). */
+ * (store/apply/retention/retention_clock.h). */
 bool store_cleanup_is_due(const Store__ChatRow *row, uint64_t now_ms);
 /* Runs one step of the chat's cleanup pass, if one is due or in progress, and then saves the chat. */
 void store_cleanup_step(store_fsm *fsm, store_chat *chat);

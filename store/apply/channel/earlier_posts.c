@@ -6,7 +6,7 @@
 #include "mesh/msg/content_check.h"
 #include "store/apply/common/announcement_list.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
+#include "store/apply/notice/notice.h"
 
 /* Returns the author if the entry is a post that may notify the subscriber, and otherwise NULL. */
 static char *author_of(store_fsm *fsm, const store_chat *chat, const Mesh__Marks *reply, uint64_t seq)

@@ -19,9 +19,9 @@
 #include "store/apply/common/chain.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/user/blocks.h"
 
 /* Once a log entry has queued this many bytes of notices, further notices omit the channel's name. Otherwise, with IDs

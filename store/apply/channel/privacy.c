@@ -1,6 +1,6 @@
 /* Decides who may see the subscribers of a channel. */
 #include "store/apply/channel/privacy.h"
-#include "store/apply/common/tenant_rows.h"
+#include "store/apply/tenant/tenant_rows.h"
 
 #include <string.h>
 

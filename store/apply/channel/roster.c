@@ -5,12 +5,12 @@
 
 #include "mesh/base/num.h"
 #include "mesh/version.h"
+#include "store/apply/access/rejoin.h"
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/names.h"
-#include "store/apply/common/rejoin.h"
-#include "store/apply/common/webhook_queue.h"
+#include "store/apply/webhooks/webhook_queue.h"
 
 /* Stores a new subscriber. Every way of becoming a subscriber ends here. */
 static void insert(store_fsm *fsm, store_chat *chat, const char *user, Store__SubscriberRow *row, const char *by)

@@ -29,7 +29,7 @@ void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user);
 void store_roster_demote(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq);
 
 /* Returns true if these subscribers can become members. The chat must stay within STORE_MEMBER_ROWS_MAX current and
- * former members, and each user must be allowed to rejoin (store/apply/common/rejoin.h). */
+ * former members, and each user must be allowed to rejoin (store/apply/access/rejoin.h). */
 bool store_roster_may_promote(const store_fsm *fsm, const store_chat *chat, char *const *users, size_t n);
 
 /* Turns a subscriber into a member with the same read position. seq is the first entry that the member's inbox

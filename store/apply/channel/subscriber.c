@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "store/apply/common/bans.h"
+#include "store/apply/access/bans.h"
 #include "store/apply/common/names.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"

@@ -8,6 +8,7 @@
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/msg/stream_entry.h"
 #include "mesh/version.h"
+#include "store/apply/access/bans.h"
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/roster.h"
@@ -21,22 +22,21 @@
 #include "store/apply/chat/settings/group_avatar.h"
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/annotations.h"
-#include "store/apply/common/bans.h"
 #include "store/apply/common/deleted_index.h"
-#include "store/apply/common/due_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/metadata_patch.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/search_index.h"
-#include "store/apply/common/webhook_queue.h"
-#include "store/apply/common/webhook_versions.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/retention/due_index.h"
+#include "store/apply/search/search_index.h"
 #include "store/apply/user/chat_quota.h"
-#include "store/apply/user/hidden_messages.h"
-#include "store/apply/user/inbox_legacy.h"
-#include "store/apply/user/votes.h"
+#include "store/apply/user/inbox/inbox_legacy.h"
+#include "store/apply/user/state/hidden_messages.h"
+#include "store/apply/user/state/votes.h"
+#include "store/apply/webhooks/webhook_queue.h"
+#include "store/apply/webhooks/webhook_versions.h"
 
 static char empty[] = "";
 
@@ -236,8 +236,8 @@ static mesh_fault edit(store_fsm *fsm, change *c)
     c->entry->expires_ms = c->message->expires_ms;
     c->entry->stream = c->message->stream;
     /* Other shards keep copies of this message, and apply its edits in the order of edited_ms
-     * (store/apply/common/copy_merge.h). An edit must therefore not get an earlier time than the previous edit, even if
-     * the clock was set back. */
+     * (store/apply/user/inbox/copy_merge.h). An edit must therefore not get an earlier time than the previous edit,
+     * even if the clock was set back. */
     bool ordered =
         fsm->level >= STORE_GROUP_LEVEL_OPERATIONS || mesh_ring_level(fsm->ring) >= STORE_GROUP_LEVEL_OPERATIONS;
     uint64_t edited_ms = fsm->message.imports ? mesh_max(request->past_ms, c->message->ts_ms) : fsm->stamp;

@@ -5,6 +5,9 @@
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/access/bans.h"
+#include "store/apply/access/invite_rows.h"
+#include "store/apply/access/rejoin.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
@@ -21,14 +24,11 @@
 #include "store/apply/chat/settings/epoch.h"
 #include "store/apply/chat/settings/group_avatar.h"
 #include "store/apply/chat/settings/listing.h"
-#include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/invite_rows.h"
 #include "store/apply/common/metadata_patch.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/rejoin.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/user/chat_quota.h"
 
 static char empty[] = "";

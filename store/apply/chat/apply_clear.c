@@ -7,7 +7,7 @@
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/messages/followers.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
+#include "store/apply/notice/notice.h"
 
 static void notify_user(store_fsm *fsm, const store_chat *chat, store_member *member, bool is_former)
 {

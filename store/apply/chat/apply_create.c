@@ -13,9 +13,9 @@
 #include "store/apply/chat/settings/encrypted_size.h"
 #include "store/apply/chat/settings/epoch.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/tenant_index.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/tenant/tenant_index.h"
 #include "store/apply/user/chat_quota.h"
 
 static char empty[] = "";

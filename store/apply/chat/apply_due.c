@@ -5,10 +5,10 @@
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/messages/disappear.h"
 #include "store/apply/chat/stream.h"
-#include "store/apply/common/due_index.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/retention/due_index.h"
 
 /* Errors: MESH_NOT_FOUND if the message no longer exists; MESH_CORRUPT. */
 static mesh_err find_message(store_fsm *fsm, const Mesh__Due *due, store_chat **chat_p, Mesh__Entry **message_p)

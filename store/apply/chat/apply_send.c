@@ -6,6 +6,7 @@
 
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
+#include "store/apply/access/bans.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
@@ -24,15 +25,14 @@
 #include "store/apply/chat/settings/epoch.h"
 #include "store/apply/chat/stream.h"
 #include "store/apply/common/annotations.h"
-#include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/metadata_patch.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/tenant_index.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/tenant/tenant_index.h"
 #include "store/apply/user/chat_quota.h"
-#include "store/apply/user/forwards.h"
+#include "store/apply/user/erasure/forwards.h"
 
 #define ORDER_CHECK_ROWS 32 /* maximum entries that is_out_of_order searches for the previous message */
 

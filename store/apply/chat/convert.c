@@ -8,8 +8,8 @@
 #include "store/apply/chat/former_notices.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/notice/notice.h"
 
 static bool is_staff(const store_member *member)
 {

@@ -5,19 +5,19 @@
 
 #include "mesh/base/num.h"
 #include "mesh/version.h"
+#include "store/apply/access/bans.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/former_notices.h"
 #include "store/apply/chat/messages/followers.h"
 #include "store/apply/chat/settings/listing.h"
 #include "store/apply/chat/stream.h"
-#include "store/apply/common/bans.h"
 #include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/tenant_rows.h"
-#include "store/apply/common/webhook_versions.h"
 #include "store/apply/model/admin.h"
-#include "store/apply/user/erase_names.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/tenant/tenant_rows.h"
+#include "store/apply/user/inbox/erase_names.h"
+#include "store/apply/webhooks/webhook_versions.h"
 
 #define ROW_WORK 10 /* units of work per deleted row; STORE_NOTICE_WORK limits the total per log entry */
 /* The most that the owner pays. A chat is deleted only once, and its members have paid for creating its rows. */

@@ -10,7 +10,7 @@
 #include "store/apply/chat/messages/followers.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/chat/settings/epoch.h"
-#include "store/apply/common/notice.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/user/chat_quota.h"
 
 static bool is_odd(uint32_t number)

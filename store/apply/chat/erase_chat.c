@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "mesh/base/num.h"
+#include "mesh/msg/entry_blank.h"
 #include "mesh/version.h"
 #include "store/apply/channel/notice_queue.h"
 #include "store/apply/channel/notices.h"
@@ -19,15 +20,15 @@
 #include "store/apply/chat/settings/group_avatar.h"
 #include "store/apply/chat/settings/listing.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/common/block_users.h"
 #include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/search_index.h"
-#include "store/apply/common/webhook_versions.h"
-#include "store/apply/user/ban_cleanup.h"
-#include "store/apply/user/erase.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/search/block_users.h"
+#include "store/apply/search/search_index.h"
+#include "store/apply/user/bans/ban_cleanup.h"
+#include "store/apply/user/erasure/erase.h"
+#include "store/apply/webhooks/webhook_versions.h"
 
 typedef struct store_erase_job {
     struct store_erase_job *next;
@@ -181,7 +182,7 @@ static bool clean(Mesh__Entry *entry, const char *user)
     static char none[] = "";
     bool named = strcmp(entry->sender, user) == 0 && entry->sender_name[0] != '\0';
     entry->sender_name = named ? none : entry->sender_name;
-    return store_entry_resolve_erase_mention(entry, user) || named;
+    return mesh_entry_blank_mention(entry, user) || named;
 }
 
 /* Returns true if the entry has text or an avatar to delete. */
@@ -571,7 +572,7 @@ static void scan_entries(store_fsm *fsm, store_chat *chat, const Mesh__Marks *ma
     }
 }
 
-/* Runs one step of deleting the forwards of the user's messages (store/apply/user/forwards.h). */
+/* Runs one step of deleting the forwards of the user's messages (store/apply/user/erasure/forwards.h). */
 static void erase_forwards(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, budget *left)
 {
     Mesh__Erasing at = *marks->erasing;

@@ -1,4 +1,4 @@
-/* User erasure on the chat's shard. store/apply/user/erase.h describes the procedure. */
+/* User erasure on the chat's shard. store/apply/user/erasure/erase.h describes the procedure. */
 #ifndef STORE_ERASE_CHAT_H
 #define STORE_ERASE_CHAT_H
 

@@ -6,8 +6,8 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/apply_clear.h"
 #include "store/apply/common/chain.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/state_feed.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/user/state/state_feed.h"
 
 static void notify_deletion(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t last_seq)
 {

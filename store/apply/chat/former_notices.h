@@ -2,7 +2,8 @@
  * state feeds, and reveal no later name, member, seq or text.
  *
  * - A deletion clears the chat up to the end of each former membership, so the devices discard their copies and the
- *   chat ends (store/apply/user/ended_chats.h). With `forget`, that includes the members whom the deletion removes.
+ *   chat ends (store/apply/user/state/ended_chats.h). With `forget`, that includes the members whom the deletion
+ *   removes.
  * - A conversion between group and channel sets ChatState.converted_ms, so the devices fetch the chat's summary.
  *
  * Former subscribers need neither, because their channel has already ended.

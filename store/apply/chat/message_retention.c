@@ -14,13 +14,13 @@
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/retention_clock.h"
-#include "store/apply/common/retention_rules.h"
-#include "store/apply/common/search_index.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/retention/retention_clock.h"
+#include "store/apply/retention/retention_rules.h"
+#include "store/apply/search/search_index.h"
 #include "store/apply/user/apply_inbox.h"
-#include "store/apply/user/inbox_retention.h"
+#include "store/apply/user/inbox/inbox_retention.h"
 
 typedef struct store_message_retention_job {
     struct store_message_retention_job *next;

@@ -2,7 +2,7 @@
  * shorter retention period.
  *
  * The leader finds expired data (store/leader/retention_scan.h) and writes Expire to the log. The time also comes from
- * the log (store/apply/common/retention_clock.h), so all replicas delete the same rows. Each log entry deletes one
+ * the log (store/apply/retention/retention_clock.h), so all replicas delete the same rows. Each log entry deletes one
  * batch, and the leader repeats until nothing is left.
  *
  * Danger: an owner may mistype a period, and deleted messages cannot be restored. A shorter period therefore takes
@@ -22,13 +22,14 @@
  * entry that set a group's avatar is kept with its file (store/apply/chat/settings/group_avatar.h).
  *
  * Inbox rows reference chat entries. The rows expire according to the shortest retention period among the inbox's chats
- * (store/apply/user/inbox_retention.h). The inbox loses its oldest rows, and a device that had not received those rows
- * resyncs from the chat list.
+ * (store/apply/user/inbox/inbox_retention.h). The inbox loses its oldest rows, and a device that had not received those
+ * rows resyncs from the chat list.
  *
- * If the chat is on another shard, the inbox row references a local copy of the entry (store/apply/common/copy.h). The
- * copy is deleted with the last inbox row that references it. If the original expires first, the chat's shard notifies
- * the copy's shard, which removes the text from the copy (store/apply/chat/messages/redelivery.h). Copies in the older
- * format (store/apply/user/inbox_legacy.h) expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows.
+ * If the chat is on another shard, the inbox row references a local copy of the entry (store/apply/user/inbox/copy.h).
+ * The copy is deleted with the last inbox row that references it. If the original expires first, the chat's shard
+ * notifies the copy's shard, which removes the text from the copy (store/apply/chat/messages/redelivery.h). Copies in
+ * the older format (store/apply/user/inbox/inbox_legacy.h) expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox
+ * rows.
  *
  * Expiry stops at a cold block, and continues once the leader has recalled it (store/apply/chat/messages/cold_jobs.h).
  *

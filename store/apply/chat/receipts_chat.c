@@ -3,10 +3,11 @@
 #include "store/apply/chat/receipts_chat.h"
 
 #include "mesh/version.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/webhook_queue.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/webhooks/webhook_queue.h"
 
 #include "mesh/base/num.h"
+#include "store/apply/access/invite_rows.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
@@ -14,7 +15,6 @@
 #include "store/apply/chat/settings/epoch.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/invite_rows.h"
 
 #define NONE UINT64_MAX
 #define UNREPORTED_WORK_MAX (4 * STORE_WORK_NOTICE) /* not worth a report, which is itself a notice */

@@ -1,7 +1,7 @@
 /* Delivery and read receipts: how far each member has received and read a chat, and who is notified.
  *
  * The member's row on the chat's shard is authoritative. When a member's position advances, two kinds of users are
- * updated through their state feeds (store/apply/common/state_feed.h):
+ * updated through their state feeds (store/apply/user/state/state_feed.h):
  * - The member gets `read_seq` and `read_count`, so that the unread badge clears on all devices.
  * - An author gets `others_delivered_seq` and `others_read_seq` once all other members have received or read one of the
  *   author's messages. Each value is the lowest position among the current members other than the author. A member does
@@ -9,7 +9,7 @@
  *   `others_read_seq`.
  *
  * A message in a large group therefore causes only two updates for its author (delivered and read) instead of one per
- * member. Updates travel between the chat's shard and the user's shard as notices (store/apply/common/notice.h). */
+ * member. Updates travel between the chat's shard and the user's shard as notices (store/apply/notice/notice.h). */
 #ifndef STORE_RECEIPTS_CHAT_H
 #define STORE_RECEIPTS_CHAT_H
 
@@ -43,7 +43,7 @@ void store_receipts_chat_notify_member(store_fsm *fsm, const store_chat *chat, c
 void store_receipts_chat_expired(store_fsm *fsm, const store_chat *chat);
 
 /* Handles a request from the user's shard to count the deleted messages after the user's read position (a recount; see
- * store/apply/user/unread.h). */
+ * store/apply/user/unread/unread.h). */
 void store_receipts_chat_recount(store_fsm *fsm, const Mesh__Marks *ask);
 
 /* Applies an update from a user's shard, such as a receipt, to the chat marks->to on this shard. */

@@ -9,8 +9,8 @@
 #include "store/apply/chat/delete_chat.h"
 #include "store/apply/chat/settings/epoch.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/tenant_rows.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/tenant/tenant_rows.h"
 
 static bool may_be_deleted(const store_fsm *fsm, const char *id)
 {

@@ -12,8 +12,8 @@
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/webhook_queue.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/webhooks/webhook_queue.h"
 
 /* A version that does not fit into its report's row gets a row of its own, numbered in the top byte of the seq. */
 #define EXTRA_SHIFT 56

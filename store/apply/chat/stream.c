@@ -7,6 +7,7 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/stream_entry.h"
 #include "mesh/version.h"
+#include "store/apply/access/bans.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/members/post_limits.h"
@@ -15,15 +16,14 @@
 #include "store/apply/chat/messages/reply.h"
 #include "store/apply/chat/settings/epoch.h"
 #include "store/apply/common/annotations.h"
-#include "store/apply/common/bans.h"
-#include "store/apply/common/due_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/metadata_patch.h"
-#include "store/apply/common/search_index.h"
-#include "store/apply/common/webhook_queue.h"
-#include "store/apply/common/webhook_versions.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/retention/due_index.h"
+#include "store/apply/search/search_index.h"
+#include "store/apply/webhooks/webhook_queue.h"
+#include "store/apply/webhooks/webhook_versions.h"
 
 /* The state of a request while it is being applied. */
 typedef struct stream {

@@ -12,7 +12,8 @@
  *
  * A user who is banned from the tenant is not reported. Only the user's shard knows of the ban, so from level 14 on the
  * check sends it a notice. That shard returns the notice unless the user is banned, and the chat then queues the event.
- * From level 15 on, the same holds if the user has blocked the message's author (store/apply/user/block_policy.h).
+ * From level 15 on, the same holds if the user has blocked the message's author
+ * (store/apply/user/state/block_policy.h).
  *
  * From level 16 on, a message that does not count gives way to the newest overdue one that does. The chat searches
  * backward to the first entry of the check (OverdueRange), after a notice from one of two sources:
@@ -29,11 +30,11 @@
 #include "store/apply/chat/messages/visibility.h"
 #include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/tenant_rows.h"
-#include "store/apply/common/webhook_queue.h"
-#include "store/apply/user/block_policy.h"
-#include "store/apply/user/user_ban.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/tenant/tenant_rows.h"
+#include "store/apply/user/bans/user_ban.h"
+#include "store/apply/user/state/block_policy.h"
+#include "store/apply/webhooks/webhook_queue.h"
 
 /* A check ends at this number of threads, because it loads the followers of each. Danger: this value affects how log
  * entries are applied. */

@@ -1,4 +1,4 @@
-/* Finds and reads filter packs. A pack holds the rows of the search index (store/apply/common/search_index.h) of up to
+/* Finds and reads filter packs. A pack holds the rows of the search index (store/apply/search/search_index.h) of up to
  * 128 consecutive blocks of a chat, so that they need not stay local.
  *
  * A pack is a cold block whose entries are SearchFilterRows. It is numbered from STORE_COLD_PACK_BASE on, with one

@@ -3,8 +3,8 @@
 
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/notice/notice.h"
 
 static bool is_enabled(const store_fsm *fsm)
 {

@@ -8,19 +8,19 @@
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/os/log.h"
 #include "mesh/version.h"
+#include "store/apply/cold/cold_due.h"
+#include "store/apply/cold/cold_ids.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/cold/cold_miss.h"
-#include "store/apply/common/cold_due.h"
-#include "store/apply/common/cold_ids.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
-#include "store/apply/common/retention_rules.h"
-#include "store/apply/common/search_index.h"
-#include "store/apply/common/trusted_time.h"
-#include "store/apply/common/webhook_queue.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/retention/retention_rules.h"
+#include "store/apply/retention/trusted_time.h"
+#include "store/apply/search/search_index.h"
+#include "store/apply/webhooks/webhook_queue.h"
 
 /* Casts away const for the char * fields of protobuf structs, which are never written through. */
 static char *borrowed(const char *s)
@@ -276,8 +276,8 @@ mesh_err store_entry_read_count(store_fsm *fsm, mesh_arena *arena, const store_c
     return err;
 }
 
-/* Reads this shard's legacy copy (store/apply/user/inbox_legacy.h) of an entry whose chat is on another shard. Such a
- * copy exists if the chat moved away from this shard, or if many inboxes on this shard share one long entry. */
+/* Reads this shard's legacy copy (store/apply/user/inbox/inbox_legacy.h) of an entry whose chat is on another shard.
+ * Such a copy exists if the chat moved away from this shard, or if many inboxes on this shard share one long entry. */
 static mesh_err find_copy(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                           Mesh__Entry **entry_p)
 {

@@ -75,13 +75,13 @@ mesh_err store_entry_read_count(store_fsm *fsm, mesh_arena *arena, const store_c
                                 uint64_t *count_p);
 
 /* Like store_entry_read, but also looks among the copies that this shard keeps for old-format inbox rows
- * (store/apply/user/inbox_legacy.h). Such a row may omit the entry's body, and the entry's chat may be on another
+ * (store/apply/user/inbox/inbox_legacy.h). Such a row may omit the entry's body, and the entry's chat may be on another
  * shard. */
 mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
                                      store_on_cold on_cold, Mesh__Entry **entry_p);
 
 /* Reads a chat entry exactly as stored. If the chat has no such row here, reads the copy kept for old-format inbox rows
- * (store/apply/user/inbox_legacy.h). Errors: MESH_NOT_FOUND, even if the cause is a missing database file;
+ * (store/apply/user/inbox/inbox_legacy.h). Errors: MESH_NOT_FOUND, even if the cause is a missing database file;
  * MESH_CORRUPT. */
 mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, store_on_cold on_cold,
                               Mesh__Entry **entry_p);

@@ -88,25 +88,13 @@ static void clear_names(Mesh__Entry *copy, const Mesh__Entry *now)
     }
 }
 
-bool store_entry_resolve_erase_mention(Mesh__Entry *entry, const char *user)
-{
-    size_t n = 0, before = entry->n_mentions;
-    for (size_t i = 0; i < before; i++) {
-        if (strcmp(entry->mentions[i], user) != 0) {
-            entry->mentions[n++] = entry->mentions[i];
-        }
-    }
-    entry->n_mentions = n;
-    return n < before;
-}
-
 bool store_entry_resolve_erase_user(Mesh__Entry *copy, const char *user, uint32_t level)
 {
     Mesh__Entry now = MESH__ENTRY__INIT;
     now.sender = (char *)(uintptr_t)user;
     now.erased = true;
     bool named = names_erased(copy, &now);
-    bool mentioned = level >= STORE_GROUP_LEVEL_CHANNELS && store_entry_resolve_erase_mention(copy, user);
+    bool mentioned = level >= STORE_GROUP_LEVEL_CHANNELS && mesh_entry_blank_mention(copy, user);
     clear_names(copy, &now);
     return named || mentioned;
 }

@@ -3,7 +3,7 @@
  * state when the entry is read. A message's text is therefore stored in only one row of its chat. Deleting the text
  * from that row also removes it from the chat's quotes and edits.
  *
- * When another shard keeps a copy of an entry, the copy omits the same fields (store/apply/common/copy.h). */
+ * When another shard keeps a copy of an entry, the copy omits the same fields (store/apply/user/inbox/copy.h). */
 #ifndef STORE_ENTRY_RESOLVE_H
 #define STORE_ENTRY_RESOLVE_H
 
@@ -60,8 +60,6 @@ void store_entry_resolve_update_copy(mesh_arena *arena, Mesh__Entry *copy, const
 void store_entry_resolve_pending(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *now);
 /* Copies the fields that an edit can change. */
 void store_entry_resolve_copy_text(Mesh__Entry *copy, const Mesh__Entry *now);
-/* Removes the user from the entry's mentions, in place. Returns true if the entry changed. */
-bool store_entry_resolve_erase_mention(Mesh__Entry *entry, const char *user);
 /* Removes the user's display name from the entry. If the shard's feature level, `level`, is at least
  * STORE_GROUP_LEVEL_CHANNELS, also removes the user from the entry's mentions. Returns true if the entry changed. */
 bool store_entry_resolve_erase_user(Mesh__Entry *copy, const char *user, uint32_t level);

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "store/apply/common/chain.h"
-#include "store/apply/common/notice.h"
+#include "store/apply/notice/notice.h"
 
 store_keyring store_keyring_load(store_fsm *fsm, mesh_arena *arena, char *user)
 {

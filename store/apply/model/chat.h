@@ -147,7 +147,7 @@ typedef struct store_chat {
     uint32_t slow_s;
     uint32_t disappear_s; /* lifetime of new messages; 0 if they do not disappear */
     Mesh__Notify notify;
-    uint32_t n_bans;                /* number of stored bans and mutes; see store/apply/common/bans.h */
+    uint32_t n_bans;                /* number of stored bans and mutes; see store/apply/access/bans.h */
     uint64_t bans_version;          /* orders the notices of store/apply/admission/ban_notice.h */
     uint64_t bans_current_until_ms; /* no stored ban ends before this time; 0 if unknown. Only cached, not stored. */
     /* Rate limiter for a channel's posts, as a Unix time in microseconds. Each post advances this time by 1/N seconds,

@@ -55,7 +55,7 @@
  * value affects how log entries are applied. */
 #define STORE_ENTRY_EXTRA_ITEMS 48
 /* Room for outbox items that carry notices, in addition to STORE_ENTRY_OUTBOX_ITEMS. The limits in
- * store/apply/common/notice.h keep one Raft log entry within this number. */
+ * store/apply/notice/notice.h keep one Raft log entry within this number. */
 #define STORE_ENTRY_NOTICE_ITEMS 64
 /* Limits the inbox writes in one Raft log entry. store_apply_inboxes adds new chat entries directly to the inboxes on
  * this shard. Each chat entry costs its chat's number of current and former members. A chat entry that would exceed
@@ -82,7 +82,7 @@ typedef struct store_pending_entry {
     store_policy_tenants blocks_everywhere; /* of the request that created it */
 } store_pending_entry;
 
-/* A configured webhook; see store/apply/common/webhook_queue.h. */
+/* A configured webhook; see store/apply/webhooks/webhook_queue.h. */
 typedef struct store_webhook {
     char name[MESH_NODE_NAME_MAX + 1];
     uint32_t kinds;
@@ -92,7 +92,7 @@ typedef struct store_webhook {
     char tenant[MESH_TENANT_MAX + 1]; /* only chats of this tenant; empty for all tenants */
 } store_webhook;
 
-/* The retention clock; see store/apply/common/retention_clock.h. */
+/* The retention clock; see store/apply/retention/retention_clock.h. */
 typedef struct store_retention_clock {
     uint64_t ms;                 /* Unix time at the last tick; 0 before the first */
     uint64_t untrusted_since_ms; /* value of `ms` when the leader's clock became untrusted; 0 while it is trusted */
@@ -106,16 +106,17 @@ typedef enum store_sweep_phase {
     STORE_SWEEP_DONE = 3
 } store_sweep_phase;
 
-/* Progress of the background work on inboxes and on copies of chat entries; see store/apply/user/inbox_sweep.h. */
+/* Progress of the background work on inboxes and on copies of chat entries; see
+ * store/apply/user/inbox/inbox_sweep.h. */
 typedef struct store_sweep {
     store_sweep_phase phase;
     store_key next;   /* the key at which the current phase continues; empty at the start of a phase */
     uint64_t step_ms; /* timestamp of the log entry that ran the last step */
     /* True once the cluster has a second shard, so that chats can move away. The shard then counts inbox references to
-     * its own chats' entries, to know which entries to keep after a move (store/apply/common/copy.h). */
+     * its own chats' entries, to know which entries to keep after a move (store/apply/user/inbox/copy.h). */
     bool counting;
     bool has_name_jobs; /* true if jobs that remove erased users' names may exist */
-    /* See store/apply/user/inbox_sweep.h. */
+    /* See store/apply/user/inbox/inbox_sweep.h. */
     bool skips_bad_rows;
     bool has_only_bad_jobs; /* not stored, because a step then writes nothing */
 } store_sweep;
@@ -165,21 +166,23 @@ typedef struct store_fsm_entry {
      * the pending deliveries of a slot that moved here from another shard. */
     bool adopted_outbox_row;
     struct store_push_candidate *push_candidates; /* users who may need a push notification; store/apply/user/push.h */
-    struct store_webhook_pending *webhook_chats; /* chats with new webhook events; store/apply/common/webhook_queue.h */
-    Mesh__HookCopy *deleted_streams;             /* for the next chat entry; store/apply/common/webhook_versions.h */
-    struct store_state *states;                  /* state feed items in use; store/apply/common/state_feed.h */
-    struct store_presence_update *presence_updates; /* presence visibility changes; store/apply/user/presence.h */
-    struct store_erase_job *erasing;                /* pending erasure steps; store/apply/user/erase.h */
-    struct store_message_retention_job *expiring;   /* pending expiry; store/apply/chat/message_retention.h */
-    struct store_due_added *due_added;              /* new timers; store/apply/common/due_index.h */
+    struct store_webhook_pending
+        *webhook_chats;              /* chats with new webhook events; store/apply/webhooks/webhook_queue.h */
+    Mesh__HookCopy *deleted_streams; /* for the next chat entry; store/apply/webhooks/webhook_versions.h */
+    struct store_state *states;      /* state feed items in use; store/apply/user/state/state_feed.h */
+    struct store_presence_update
+        *presence_updates;           /* presence visibility changes; store/apply/user/presence/presence.h */
+    struct store_erase_job *erasing; /* pending erasure steps; store/apply/user/erasure/erase.h */
+    struct store_message_retention_job *expiring; /* pending expiry; store/apply/chat/message_retention.h */
+    struct store_due_added *due_added;            /* new timers; store/apply/retention/due_index.h */
     size_t due_bytes;               /* usage of STORE_DISAPPEAR_BYTES; store/apply/chat/messages/disappear.h */
     struct store_cold_op *cold_ops; /* offloads and recalls; store/apply/apply_cold.h */
-    struct store_search_block *search_blocks; /* blocks to index; store/apply/common/search_index.h */
+    struct store_search_block *search_blocks; /* blocks to index; store/apply/search/search_index.h */
     struct store_followed_added *followed;    /* newly followed threads; store/apply/user/followed.c */
     struct store_row_repaired *repaired;      /* replaced messages; store/apply/row_repair.h */
-    struct store_pending_chat *pending_chats; /* newly indexed chats; store/apply/user/pending_chats.h */
+    struct store_pending_chat *pending_chats; /* newly indexed chats; store/apply/user/unread/pending_chats.h */
     bool cold_job_added;                      /* a job has started to wait for a recall */
-    /* This log entry's usage of the limits STORE_NOTICE_WORK and STORE_NOTICE_BYTES (store/apply/common/notice.h). */
+    /* This log entry's usage of the limits STORE_NOTICE_WORK and STORE_NOTICE_BYTES (store/apply/notice/notice.h). */
     size_t notice_work, notice_bytes;
     size_t totals_budget;  /* number of chats that this log entry may still add to stored unread totals */
     uint64_t message_work; /* cost of the last applied message; store/kv/work.h */
@@ -201,7 +204,7 @@ typedef struct store_fsm_message {
      * FAULT_ASK_ROOM lists these users, and the router then runs the check. */
     char **fault_users;
     size_t n_fault_users;
-    store_policy_tenants blocks_everywhere; /* see store/apply/user/block_policy.h */
+    store_policy_tenants blocks_everywhere; /* see store/apply/user/state/block_policy.h */
     bool guest;                             /* the request is a guest's (Msg.guest) */
     bool imports;                           /* the message imports history, under the rules of feature level 11 */
     bool cold_readable;                     /* true only during a read that may use cold_cache */
@@ -231,9 +234,9 @@ typedef struct store_fsm {
     store_reconciled reconciled[MESH_NODES_MAX]; /* by shard */
     uint32_t n_reconciling;                      /* those that are unfinished */
     uint64_t applied, term, last_id;
-    uint64_t inbox_rewrites; /* number of changes to existing inbox rows; see store/apply/user/inbox_tail.h */
+    uint64_t inbox_rewrites; /* number of changes to existing inbox rows; see store/apply/user/inbox/inbox_tail.h */
     store_retention_clock retention_clock;
-    Store__TrustedTime trusted_time; /* see store/apply/common/trusted_time.h */
+    Store__TrustedTime trusted_time; /* see store/apply/retention/trusted_time.h */
     uint64_t purge_index;            /* index of the last log entry that deleted text, or 0; see store/core/purge.h */
     uint32_t level; /* the shard's feature level: the highest that any applied entry needed; initially 0 */
     uint64_t fences[MESH_SLOTS], fence_max;
@@ -251,12 +254,12 @@ typedef struct store_fsm {
     size_t n_hooks;
     bool sharded; /* the cluster has several shards; otherwise every slot is stored here */
     mesh_ring *ring;
-    struct mesh_tenant_table *tenant_table; /* store/apply/common/tenant_rows.h */
-    /* True if this shard may hold copies of chat entries (store/apply/common/copy.h). While it is false, lookups of
+    struct mesh_tenant_table *tenant_table; /* store/apply/tenant/tenant_rows.h */
+    /* True if this shard may hold copies of chat entries (store/apply/user/inbox/copy.h). While it is false, lookups of
      * copies are skipped. */
     bool has_copies;
     store_sweep sweep;
-    bool has_tenant_index; /* the index is complete; see store/apply/common/tenant_index.h */
+    bool has_tenant_index; /* the index is complete; see store/apply/tenant/tenant_index.h */
     struct store_cold_cache *cold_cache;
     store_cold_miss cold_miss;
     uint64_t cold_misses;    /* number of misses, including skipped ones */
@@ -276,11 +279,11 @@ typedef struct store_fsm {
     bool absent_logged;
     store_pending_entry *pending; /* chat entries for the outbox, in creation order */
     size_t at;                    /* index of the current message, counting those inside a send_many */
-    Mesh__Marks **notices;        /* queued notices; store/apply/common/notice.h */
+    Mesh__Marks **notices;        /* queued notices; store/apply/notice/notice.h */
     size_t cap_notices;
     mesh_arena *row_arena;  /* scratch space for one row at a time */
-    mesh_arena *ban_arena;  /* scratch space of store/apply/common/bans.c */
-    mesh_arena *copy_arena; /* scratch space of store/apply/common/copy.c */
+    mesh_arena *ban_arena;  /* scratch space of store/apply/access/bans.c */
+    mesh_arena *copy_arena; /* scratch space of store/apply/user/inbox/copy.c */
     mesh_arena *cold_arena; /* scratch space of store/apply/cold/cold_index.c */
     uint64_t ticket;        /* identifies the last applied entry's write batch (store_kv_write) */
     mesh_err error;
@@ -324,8 +327,8 @@ uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot);
 
 void store_fsm_save_generation(store_fsm *fsm); /* writes `generation` and `recovery` */
 
-/* Returns true while inbox rows in the old format are still being converted (store/apply/user/inbox_sweep.h). Reference
- * counts do not include those rows, so a copy of a chat entry may still be needed even if its count is 0. */
+/* Returns true while inbox rows in the old format are still being converted (store/apply/user/inbox/inbox_sweep.h).
+ * Reference counts do not include those rows, so a copy of a chat entry may still be needed even if its count is 0. */
 bool store_fsm_has_legacy_inboxes(const store_fsm *fsm);
 /* Returns true if a background step has budget left and no error has occurred. */
 bool store_fsm_sweep_may_continue(const store_fsm *fsm, const store_sweep_budget *left);
@@ -335,9 +338,9 @@ void store_fsm_sweep_spend(store_sweep_budget *left, size_t bytes);
  * true. */
 bool store_fsm_sweep_skip(store_fsm *fsm);
 
-/* Limits of the stored unread totals (store/apply/user/totals.h). Only tests change them, so that a test can cover
- * every case with only a few chats. Danger: these values affect how log entries are applied. To change one, follow rule
- * 6 in proto/README.md. */
+/* Limits of the stored unread totals (store/apply/user/unread/totals.h). Only tests change them, so that a test can
+ * cover every case with only a few chats. Danger: these values affect how log entries are applied. To change one,
+ * follow rule 6 in proto/README.md. */
 typedef struct store_totals_limits {
     size_t min_chats; /* unread totals are stored only for users with at least this many chats */
     /* Maximum number of a user's recently changed chats that are counted separately from the unread totals. A new

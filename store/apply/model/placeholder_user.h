@@ -14,7 +14,7 @@
  * - The user has written in a chat and receives a read receipt there. The receipt must be stored in the state feed,
  *   which a placeholder lacks.
  * - A change must be stored in the user row, such as a new name, block or contact.
- * - The user saves settings or other state (store/apply/user/early_state.h). */
+ * - The user saves settings or other state (store/apply/user/state/early_state.h). */
 #ifndef STORE_PLACEHOLDER_USER_H
 #define STORE_PLACEHOLDER_USER_H
 

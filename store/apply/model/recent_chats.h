@@ -66,7 +66,8 @@ void store_recent_add_import(store_recent *recent, uint64_t import_seq, uint64_t
 void store_recent_add_ended(store_recent *recent);
 void store_recent_set_costly(store_recent *recent); /* keeps the list cached even if it is short */
 void store_recent_begin(store_recent *recent);
-/* Removes a chat that has ended (store/apply/user/ended_chats.h), if it is listed. inbox_seq is that of its last entry.
+/* Removes a chat that has ended (store/apply/user/state/ended_chats.h), if it is listed. inbox_seq is that of its last
+ * entry.
  */
 void store_recent_remove(store_recent **recent_p, const char *chat, uint64_t inbox_seq);
 /* Moves a chat to the newest end of the list. `from` and `to` are the old and new inbox_seq of the chat's last entry;

@@ -26,7 +26,7 @@ void store_rows_watch(store_rows *rows, store_rows_watcher *watcher, void *arg);
 /* From now on, every write and deletion calls `tracker`, which must not access rows. NULL ends the tracking. */
 void store_rows_track(store_rows *rows, store_rows_watcher *tracker, void *arg);
 /* Reports the key of a row that may be the first of its user or chat. This calls the `indexer`, if one is set, which
- * may write other rows (store/apply/common/tenant_index.h). */
+ * may write other rows (store/apply/tenant/tenant_index.h). */
 void store_rows_index(store_rows *rows, const store_key *key);
 void store_rows_set_indexer(store_rows *rows, store_rows_watcher *indexer, void *arg);
 

@@ -23,7 +23,7 @@
  *      map ever assigns the slot elsewhere.
  *   4. SlotGone, on the old shard, once its own log contains the new map. SlotGone is repeated until all of the slot's
  *      rows are deleted. Chat entries that the old shard's inboxes still reference are kept as copies
- *      (store/apply/common/copy.h).
+ *      (store/apply/user/inbox/copy.h).
  *   5. SlotOwed, on the new shard. The outbox takes over the pending deliveries in the 'w' rows. An inbox that already
  *      has one of these chat entries reports a duplicate. SlotOwed is then repeated to remove the new shard's copies of
  *      the slot's chat entries, which are now redundant.

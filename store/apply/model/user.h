@@ -26,7 +26,7 @@
 /* A user with this many unanswered chats cannot be added to more groups. The limit is lower than STORE_USER_ASKED_MAX
  * so that group invitations cannot crowd out direct messages. */
 #define STORE_USER_INVITED_MAX 4000
-/* maximum distinct chat retention periods tracked per inbox; see store/apply/user/inbox_retention.h */
+/* maximum distinct chat retention periods tracked per inbox; see store/apply/user/inbox/inbox_retention.h */
 #define STORE_USER_RULES 4
 /* Maximum scans of a user's chats that level 12 protects from duplicate notices. Danger: this value affects how log
  * entries are applied. */
@@ -41,8 +41,8 @@
  * STORE_INBOX_ABSENT_ROWS behind. Danger: these values affect how log entries are applied. */
 #define STORE_INBOX_ABSENT_MS (7LL * 24 * 3600 * 1000)
 #define STORE_INBOX_ABSENT_ROWS 500
-/* Maximum size in bytes of a message body in an old-format inbox row (store/apply/user/inbox_legacy.h). A longer body
- * is read from the chat's row. */
+/* Maximum size in bytes of a message body in an old-format inbox row (store/apply/user/inbox/inbox_legacy.h). A longer
+ * body is read from the chat's row. */
 #define STORE_INBOX_INLINE 512
 /* If a long chat entry from another shard goes to at least this many inboxes, the shard stores one shared copy instead
  * of one per inbox. This applies only to the old inbox row format. */
@@ -115,7 +115,7 @@ typedef enum store_erase_phase {
     STORE_ERASE_IN_FORWARDS = 5 /* follows STORE_ERASE_IN_CHATS, from level 16 */
 } store_erase_phase;
 
-/* Progress of a user's most recent erasure; see store/apply/user/erase.h. */
+/* Progress of a user's most recent erasure; see store/apply/user/erasure/erase.h. */
 typedef struct store_erasing {
     uint64_t number; /* identifies the erasure: its start time in ms, always increasing */
     store_erase_phase phase;
@@ -164,7 +164,7 @@ typedef struct store_user {
     uint64_t scan_steps; /* these three are described in UserRow */
     uint64_t *queued_steps;
     size_t n_queued_steps;
-    store_erasing *erasing; /* NULL if the user was never erased; see store/apply/user/erase.h */
+    store_erasing *erasing; /* NULL if the user was never erased; see store/apply/user/erasure/erase.h */
     /* Inbox entries up to this position need no push notification, because the user was active on a device that has
      * since been deleted. */
     uint64_t seen;
@@ -177,7 +177,7 @@ typedef struct store_user {
     store_recent *recent;          /* chats, newest first; NULL if not loaded */
     uint64_t state_head;           /* state_seq of the last change in the state feed */
     struct store_state *state;     /* state feed items loaded by the current Raft log entry, or NULL */
-    struct store_inbox_tail *tail; /* summary of the newest inbox rows (store/apply/user/inbox_tail.h), or NULL */
+    struct store_inbox_tail *tail; /* summary of the newest inbox rows (store/apply/user/inbox/inbox_tail.h), or NULL */
     /* Index of the last Raft log entry that wrote one of this user's per-chat rows or scanned them to build the unread
      * totals. The same log entry must not scan them afterwards, because an iterator would not see its writes. */
     uint64_t totals_entry;

@@ -1,10 +1,10 @@
 /* Mirrors the handlers in store/apply/user/, read_presence.c and read_push_log.c. */
 #include "store/apply/predict/predict_account.h"
 
-#include "store/apply/common/state_feed.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/predict/predict_user.h"
 #include "store/apply/read/read.h"
+#include "store/apply/user/state/state_feed.h"
 
 typedef void key_builder(store_key *key, mesh_slot slot, const char *user);
 

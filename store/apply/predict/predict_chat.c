@@ -3,10 +3,10 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/channel/notice_queue.h"
+#include "store/apply/cold/cold_ids.h"
 #include "store/apply/cold/cold_pack.h"
-#include "store/apply/common/cold_ids.h"
-#include "store/apply/common/search_index.h"
 #include "store/apply/predict/predict_member.h"
+#include "store/apply/search/search_index.h"
 #include "store/kv/id_time.h"
 
 #define NEW_ID_MS 5000

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "mesh/base/num.h"
-#include "store/apply/common/tenant_index.h"
 #include "store/apply/predict/predict_user.h"
 #include "store/apply/read/read_directory.h"
 #include "store/apply/read/read_tenant_names.h"
+#include "store/apply/tenant/tenant_index.h"
 #include "store/kv/omap.h"
 
 #define FIRST_SLOTS 2

@@ -5,9 +5,9 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/chat/former_notices.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/state_feed.h"
-#include "store/apply/user/mentions.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/user/state/state_feed.h"
+#include "store/apply/user/unread/mentions.h"
 
 /* ---- on the user's shard ---- */
 

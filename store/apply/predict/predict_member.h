@@ -31,7 +31,7 @@ bool store_predict_member_subscribers(store_prediction *p, const store_chat *cha
 void store_predict_member_receipt(store_prediction *p, const char *chat, const char *user, uint64_t seq, bool is_read);
 /* One step of store/apply/chat/former_notices.h, which starts after the user `after`. */
 void store_predict_member_former(store_prediction *p, const char *chat, const char *after);
-/* The record of a forward of the author's message (store/apply/user/forwards.h). */
+/* The record of a forward of the author's message (store/apply/user/erasure/forwards.h). */
 void store_predict_member_forward(store_prediction *p, const char *author, const char *chat);
 
 #endif

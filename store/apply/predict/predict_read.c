@@ -6,7 +6,7 @@
 #include "mesh/base/num.h"
 #include "mesh/msg/chat_list.h"
 #include "store/apply/channel/subscriber.h"
-#include "store/apply/common/cold_ids.h"
+#include "store/apply/cold/cold_ids.h"
 #include "store/apply/common/names.h"
 #include "store/apply/predict/predict_account.h"
 #include "store/apply/predict/predict_member.h"

@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-#include "store/apply/common/tenant_index.h"
 #include "store/apply/read/read_tenant.h"
+#include "store/apply/tenant/tenant_index.h"
 
 #define TABLE_ROWS 512            /* more than a page of reports, with the counter of each chat */
 #define RANGE_BYTES (512u * 1024) /* less than a warming thread reads for one probe */

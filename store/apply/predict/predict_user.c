@@ -4,17 +4,17 @@
 #include <string.h>
 
 #include "mesh/base/num.h"
-#include "store/apply/common/copy_merge.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/state_feed.h"
-#include "store/apply/common/webhook_queue.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/predict/predict_chat.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/user/apply_inbox.h"
-#include "store/apply/user/inbox_tail.h"
-#include "store/apply/user/pending_chats.h"
+#include "store/apply/user/inbox/copy_merge.h"
+#include "store/apply/user/inbox/inbox_tail.h"
 #include "store/apply/user/receipts_user.h"
-#include "store/apply/user/totals.h"
+#include "store/apply/user/state/state_feed.h"
+#include "store/apply/user/unread/pending_chats.h"
+#include "store/apply/user/unread/totals.h"
+#include "store/apply/webhooks/webhook_queue.h"
 
 /* Returns the user with the devices loaded, or NULL. */
 store_user *store_predict_user_devices(store_prediction *p, const char *id)

@@ -1,4 +1,4 @@
-/* Counts a badge from the user's stored unread totals (store/apply/user/totals.h), or else from up to
+/* Counts a badge from the user's stored unread totals (store/apply/user/unread/totals.h), or else from up to
  * STORE_PUSH_BADGE_CHATS chats. The totals include message requests, so they serve only a user who has none. */
 #include "store/apply/read/read_badge.h"
 
@@ -6,10 +6,10 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/state_feed.h"
 #include "store/apply/user/push.h"
-#include "store/apply/user/totals.h"
-#include "store/apply/user/unread.h"
+#include "store/apply/user/state/state_feed.h"
+#include "store/apply/user/unread/totals.h"
+#include "store/apply/user/unread/unread.h"
 
 typedef struct badge {
     store_fsm *fsm;

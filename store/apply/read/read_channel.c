@@ -18,11 +18,11 @@
 #include <string.h>
 
 #include "mesh/base/num.h"
+#include "store/apply/access/bans.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/messages/reactions.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/read/read.h"
 

@@ -1,8 +1,8 @@
 /* Serves chat_event: decides whether a user may send a custom event or a typing indicator to a chat. The user needs
  * the same permissions as for a message, but slow mode does not apply. Nothing is stored. The router publishes the
  * event that the response contains. */
+#include "store/apply/access/bans.h"
 #include "store/apply/channel/subscriber.h"
-#include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/read/read.h"
 

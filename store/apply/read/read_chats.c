@@ -4,16 +4,16 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/state_feed.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/chat_walk.h"
 #include "store/apply/read/metadata_filter.h"
 #include "store/apply/read/read.h"
-#include "store/apply/user/ended_chats.h"
-#include "store/apply/user/import_order.h"
-#include "store/apply/user/mentions.h"
-#include "store/apply/user/totals.h"
-#include "store/apply/user/unread.h"
+#include "store/apply/user/inbox/import_order.h"
+#include "store/apply/user/state/ended_chats.h"
+#include "store/apply/user/state/state_feed.h"
+#include "store/apply/user/unread/mentions.h"
+#include "store/apply/user/unread/totals.h"
+#include "store/apply/user/unread/unread.h"
 
 #define CHATS_LIMIT 100
 #define CHATS_DEFAULT 50

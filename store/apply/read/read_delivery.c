@@ -6,10 +6,10 @@
 #include "mesh/base/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/tenant_rows.h"
-#include "store/apply/common/trusted_time.h"
 #include "store/apply/read/read_push.h"
-#include "store/apply/user/user_ban.h"
+#include "store/apply/retention/trusted_time.h"
+#include "store/apply/tenant/tenant_rows.h"
+#include "store/apply/user/bans/user_ban.h"
 
 #define VERDICT(name) MESH__DELIVERY_VERDICT__VERDICT_##name
 

@@ -10,11 +10,11 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/tenant_index.h"
-#include "store/apply/common/tenant_rows.h"
-#include "store/apply/common/webhook_versions.h"
 #include "store/apply/read/read.h"
+#include "store/apply/tenant/tenant_index.h"
+#include "store/apply/tenant/tenant_rows.h"
 #include "store/apply/user/account.h"
+#include "store/apply/webhooks/webhook_versions.h"
 #include "store/kv/leveldb/kv_warm.h"
 
 #define TABLES_MAX 6
@@ -316,7 +316,7 @@ static bool has_room(const scanner *s)
            s->scan->visited < STORE_READ_DIRECTORY_VISITS;
 }
 
-/* A tenant's erasure must delete a deleted chat again if it has copies (store/apply/common/webhook_versions.h). */
+/* A tenant's erasure must delete a deleted chat again if it has copies (store/apply/webhooks/webhook_versions.h). */
 static bool may_list_deleted(const scanner *s, const char *id)
 {
     return s->scan->target == MESH__SCAN_TARGET__SCAN_CHATS && s->scan->kind == MESH__KIND_FILTER__KIND_ANY &&

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "store/apply/cold/cold_ids.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/common/cold_ids.h"
 #include "store/apply/common/entry.h"
 
 /* Finds the seq of the message with this sender and client_msg_id. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */

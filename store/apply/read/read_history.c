@@ -19,7 +19,6 @@
 #include "store/apply/chat/messages/reactions.h"
 #include "store/apply/chat/messages/visibility.h"
 #include "store/apply/cold/cold_miss.h"
-#include "store/apply/common/block_users.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
@@ -28,6 +27,7 @@
 #include "store/apply/read/read.h"
 #include "store/apply/read/search_ahead.h"
 #include "store/apply/read/search_criteria.h"
+#include "store/apply/search/block_users.h"
 
 #define STORE_EXPORT_BLOCKS 256 /* blocks that one page of an export may skip */
 #define STORE_EXPORT_PACKS 4    /* filter packs that it may need, all of which the smallest cache must hold */

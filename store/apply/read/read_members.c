@@ -3,11 +3,11 @@
 #include <string.h>
 
 #include "mesh/base/num.h"
+#include "store/apply/access/bans.h"
 #include "store/apply/channel/privacy.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/messages/read_count.h"
-#include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/names.h"
 #include "store/apply/read/read.h"

@@ -1,15 +1,15 @@
 /* Serves two requests. `permit` decides which parts of a user's presence each watcher in a list may see, and the user's
  * router caches the result. `contacts` returns a page of a user's contacts. */
-#include "store/apply/user/presence.h"
+#include "store/apply/user/presence/presence.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/state_feed.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/state/state_feed.h"
 
 /* ---- relationship between two users ---- */
 

@@ -9,8 +9,8 @@
 #include "mesh/text/utf8.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/user/block_policy.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/state/block_policy.h"
 
 #define SEARCH_ENTRIES 16 /* a notice names the channel's last entry, and the post may be this far before it */
 

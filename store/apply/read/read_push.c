@@ -12,16 +12,16 @@
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
-#include "store/apply/common/state_feed.h"
-#include "store/apply/common/tenant_rows.h"
 #include "store/apply/read/read_badge.h"
 #include "store/apply/read/read_preview.h"
-#include "store/apply/user/block_policy.h"
+#include "store/apply/tenant/tenant_rows.h"
 #include "store/apply/user/followed.h"
-#include "store/apply/user/inbox_row.h"
-#include "store/apply/user/mentions.h"
+#include "store/apply/user/inbox/inbox_row.h"
 #include "store/apply/user/push.h"
-#include "store/apply/user/unread.h"
+#include "store/apply/user/state/block_policy.h"
+#include "store/apply/user/state/state_feed.h"
+#include "store/apply/user/unread/mentions.h"
+#include "store/apply/user/unread/unread.h"
 
 typedef struct unseen_message { /* a message from another user that the user has not seen on any device */
     size_t chat;

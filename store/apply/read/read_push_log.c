@@ -4,11 +4,11 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/tenant_rows.h"
 #include "store/apply/read/read_push.h"
-#include "store/apply/user/mentions.h"
+#include "store/apply/tenant/tenant_rows.h"
 #include "store/apply/user/push.h"
-#include "store/apply/user/unread.h"
+#include "store/apply/user/unread/mentions.h"
+#include "store/apply/user/unread/unread.h"
 
 typedef struct query {
     store_fsm *fsm;

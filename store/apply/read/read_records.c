@@ -5,10 +5,10 @@
 
 #include "mesh/base/num.h"
 #include "mesh/msg/invite.h"
+#include "store/apply/access/invite_rows.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/reports.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/invite_rows.h"
 #include "store/apply/encryption/keyring.h"
 #include "store/apply/read/read_push.h"
 

@@ -6,13 +6,13 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/names.h"
-#include "store/apply/common/state_feed.h"
 #include "store/apply/read/read.h"
 #include "store/apply/read/read_records.h"
 #include "store/apply/user/account.h"
+#include "store/apply/user/bans/user_ban.h"
 #include "store/apply/user/followed.h"
 #include "store/apply/user/large_avatar.h"
-#include "store/apply/user/user_ban.h"
+#include "store/apply/user/state/state_feed.h"
 
 /* Returns false after responding with an error, so that a mistyped ID does not give an empty export. */
 static bool may_export(store_fsm *fsm, mesh_arena *arena, const store_user *user, Mesh__Msg *answer)

@@ -6,8 +6,8 @@
 #include "mesh/base/num.h"
 #include "store/apply/chat/reports.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/tenant_index.h"
-#include "store/apply/user/user_ban.h"
+#include "store/apply/tenant/tenant_index.h"
+#include "store/apply/user/bans/user_ban.h"
 
 typedef struct scan {
     store_fsm *fsm;

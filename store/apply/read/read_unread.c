@@ -1,12 +1,12 @@
-/* Serves unread_ask from the user's stored unread totals (store/apply/user/totals.h). If no totals are stored, adds up
- * the counts of all of the user's chats. */
+/* Serves unread_ask from the user's stored unread totals (store/apply/user/unread/totals.h). If no totals are stored,
+ * adds up the counts of all of the user's chats. */
 #include "store/apply/read/read.h"
 #include "mesh/msg/chat_list.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/followed.h"
-#include "store/apply/user/pending_chats.h"
-#include "store/apply/user/totals.h"
+#include "store/apply/user/unread/pending_chats.h"
+#include "store/apply/user/unread/totals.h"
 
 /* Maximum chats to read when a user has no stored unread totals. From STORE_GROUP_LEVEL_OPERATIONS on, users with many
  * chats get stored totals, so only a shard below that level comes near this limit. */

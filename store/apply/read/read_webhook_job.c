@@ -16,10 +16,10 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
-#include "store/apply/common/webhook_queue.h"
-#include "store/apply/common/webhook_versions.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/guest_mark.h"
+#include "store/apply/webhooks/webhook_queue.h"
+#include "store/apply/webhooks/webhook_versions.h"
 
 typedef struct builder {
     store_fsm *fsm;

@@ -1,4 +1,4 @@
-/* Builds webhook jobs from the queue described in store/apply/common/webhook_queue.h. */
+/* Builds webhook jobs from the queue described in store/apply/webhooks/webhook_queue.h. */
 #ifndef STORE_READ_WEBHOOK_JOB_H
 #define STORE_READ_WEBHOOK_JOB_H
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "store/apply/common/block_users.h"
+#include "store/apply/search/block_users.h"
 
 bool store_search_criteria_is_search(const Mesh__History *history)
 {

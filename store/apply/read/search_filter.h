@@ -3,8 +3,8 @@
 #ifndef STORE_SEARCH_FILTER_H
 #define STORE_SEARCH_FILTER_H
 
-#include "store/apply/common/search_index.h"
 #include "store/apply/read/search_text.h"
+#include "store/apply/search/search_index.h"
 
 #define STORE_SEARCH_FILTER_QUERY_KEYS 64 /* a query's further keys are not tested */
 

@@ -3,7 +3,7 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/user/unread.h"
+#include "store/apply/user/unread/unread.h"
 
 /* Sets *row_p to NULL if the row does not exist. */
 static mesh_err get(store_chat_source from, const store_key *key, const ProtobufCMessageDescriptor *desc, void *row_p)

@@ -9,9 +9,9 @@
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/messages/redelivery.h"
 #include "store/apply/chat/receipts_chat.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/state_feed.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/reconcile/reconcile_users.h"
+#include "store/apply/user/state/state_feed.h"
 
 /* Returns NULL if the chat does not exist, or on failure (see fsm->error). */
 static store_chat *find_chat(store_fsm *fsm, const char *id)

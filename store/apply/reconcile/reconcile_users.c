@@ -2,17 +2,17 @@
 #include "store/apply/reconcile/reconcile_users.h"
 
 #include "store/apply/chat/members/group_presence.h"
-#include "store/apply/common/copy.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/state_feed.h"
 #include "store/apply/model/placeholder_user.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/reconcile/chat_end.h"
 #include "store/apply/reconcile/rewind.h"
 #include "store/apply/user/blocks.h"
-#include "store/apply/user/ended_chats.h"
-#include "store/apply/user/totals.h"
-#include "store/apply/user/unread.h"
+#include "store/apply/user/inbox/copy.h"
+#include "store/apply/user/state/ended_chats.h"
+#include "store/apply/user/state/state_feed.h"
+#include "store/apply/user/unread/totals.h"
+#include "store/apply/user/unread/unread.h"
 
 static const Mesh__ChatState no_state = MESH__CHAT_STATE__INIT;
 

@@ -5,7 +5,7 @@
 
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/reconcile/phases.h"
 
 static void remember(store_fsm *fsm, uint32_t shard, const Store__ReconciliationRow *row)

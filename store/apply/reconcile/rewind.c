@@ -3,8 +3,8 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/user/blocks.h"
-#include "store/apply/user/mentions.h"
-#include "store/apply/user/unread.h"
+#include "store/apply/user/unread/mentions.h"
+#include "store/apply/user/unread/unread.h"
 
 /* These functions return true if they have changed a value. */
 

@@ -8,11 +8,11 @@
 #include "mesh/msg/content_check.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/revoked_tokens.h"
+#include "store/apply/user/bans/user_ban.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/deleted_mark.h"
 #include "store/apply/user/guest_mark.h"
 #include "store/apply/user/large_avatar.h"
-#include "store/apply/user/user_ban.h"
 
 /* Loads the user's account row. If the row does not exist, all fields are empty. Errors: MESH_CORRUPT. */
 static mesh_err load(store_fsm *fsm, mesh_arena *arena, const store_user *user, Store__PersonRow *row)

@@ -6,8 +6,8 @@
 #include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/user/push.h"
 
 /* ---- users who may need a push notification ---- */

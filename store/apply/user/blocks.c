@@ -1,6 +1,6 @@
 /* Tracks, on the user's shard, the user's block list and which chats count toward the user's limits. Also tracks
  * message requests: chats that a stranger started and the user has not accepted yet. Changes are sent to the chats'
- * shards (store/apply/common/notice.h). */
+ * shards (store/apply/notice/notice.h). */
 #include "store/apply/user/blocks.h"
 
 #include <stdio.h>
@@ -9,19 +9,19 @@
 #include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/state_feed.h"
 #include "store/apply/encryption/mailbox.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/user/account.h"
-#include "store/apply/user/block_policy.h"
+#include "store/apply/user/bans/user_ban.h"
 #include "store/apply/user/deleted_mark.h"
-#include "store/apply/user/ended_chats.h"
 #include "store/apply/user/guest_mark.h"
-#include "store/apply/user/presence.h"
+#include "store/apply/user/presence/presence.h"
 #include "store/apply/user/receipts_user.h"
-#include "store/apply/user/user_ban.h"
+#include "store/apply/user/state/block_policy.h"
+#include "store/apply/user/state/ended_chats.h"
+#include "store/apply/user/state/state_feed.h"
 
 static bool is_odd(uint32_t number)
 {
@@ -429,8 +429,8 @@ static void set_blocked(store_fsm *fsm, store_user *user, store_state_item *item
  * unchanged, because those shards may have been restored from an older backup.
  *
  * The blocked user's router caches who may see that user's presence, so it must learn of the block
- * (store/apply/user/presence.h). The update for that user therefore always goes through the outbox and that router,
- * even within one shard. */
+ * (store/apply/user/presence/presence.h). The update for that user therefore always goes through the outbox and that
+ * router, even within one shard. */
 mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on)
 {
     mesh_qid chat;

@@ -2,7 +2,7 @@
  *
  * A message request is a chat that waits for the user to accept it. If the user's `requests` setting is on, every chat
  * that another user adds them to starts as one. The exception is when the user has already created, written in or
- * accepted a direct chat with that other user. store/apply/user/block_policy.h adds two rules.
+ * accepted a direct chat with that other user. store/apply/user/state/block_policy.h adds two rules.
  *
  * Both the chat's shard and the user's shard keep state for these features.
  *
@@ -21,7 +21,7 @@
  *   answered   this user created, wrote in or accepted the chat     STORE_USER_CHATS_MAX
  *   left       this user is no longer in the chat                   none
  *
- * The two shards update each other with notices (store/apply/common/notice.h). A notice carries a counter that only
+ * The two shards update each other with notices (store/apply/notice/notice.h). A notice carries a counter that only
  * increases, so an outdated notice is ignored. */
 #ifndef STORE_BLOCKS_H
 #define STORE_BLOCKS_H

@@ -2,8 +2,8 @@
 #include "store/apply/user/deleted_mark.h"
 
 #include "mesh/version.h"
-#include "store/apply/common/notice.h"
 #include "store/apply/model/placeholder_user.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/user/receipts_user.h"
 
 void store_deleted_mark_set(store_fsm *fsm, store_user *user, bool is_deleted)

@@ -6,11 +6,11 @@
 
 #include "mesh/base/num.h"
 #include "mesh/version.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/trusted_time.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/retention/trusted_time.h"
 #include "store/apply/user/apply_inbox.h"
-#include "store/apply/user/block_policy.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/state/block_policy.h"
 
 #define ROW_WORK 4 /* units of STORE_NOTICE_WORK for each row that a notice removes */
 

@@ -3,8 +3,8 @@
 
 #include "mesh/version.h"
 #include "store/apply/common/chain.h"
-#include "store/apply/common/notice.h"
 #include "store/apply/model/placeholder_user.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/user/receipts_user.h"
 
 /* The first scan updates this shard's chats before the response. Its iterator misses a chat that the user has joined in

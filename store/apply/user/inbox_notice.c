@@ -5,16 +5,16 @@
 #include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/state_feed.h"
-#include "store/apply/common/trusted_time.h"
-#include "store/apply/user/block_policy.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/retention/trusted_time.h"
 #include "store/apply/user/blocks.h"
-#include "store/apply/user/import_order.h"
-#include "store/apply/user/mentions.h"
+#include "store/apply/user/inbox/import_order.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
-#include "store/apply/user/unread.h"
+#include "store/apply/user/state/block_policy.h"
+#include "store/apply/user/state/state_feed.h"
+#include "store/apply/user/unread/mentions.h"
+#include "store/apply/user/unread/unread.h"
 
 static bool is_newest(const store_fsm *fsm, const Mesh__ChannelNotice *notice, const Store__UserChatRow *position)
 {

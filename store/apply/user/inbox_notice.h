@@ -53,7 +53,7 @@ bool store_inbox_notice_apply_late(store_fsm *fsm, store_user *user, const Mesh_
  * the channel. */
 void store_inbox_notice_apply_read(store_fsm *fsm, const Mesh__Marks *marks);
 /* Returns the notice, or a copy that causes no mention and no push notification if the user has blocked its author
- * (store/apply/user/block_policy.h). Call it before the other functions. */
+ * (store/apply/user/state/block_policy.h). Call it before the other functions. */
 const Mesh__Marks *store_inbox_notice_silence(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
 
 #endif

@@ -20,7 +20,7 @@
  * A push token may belong to only one device, because a phone can change owners without the app having logged out. Each
  * token has an 'a' row, stored in the slot that the token's own ID hashes to. The row records the token's latest
  * registration. When another device registers the token, the previous device is unregistered. These updates travel as
- * notices (store/apply/common/notice.h).
+ * notices (store/apply/notice/notice.h).
  *
  * A registration can have a secret, with which the app removes it after a logout, without a token. The device row keeps
  * the secret's hash until the next registration, even if the device is unregistered meanwhile. A removal spends the

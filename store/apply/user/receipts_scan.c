@@ -10,11 +10,11 @@
 #include "mesh/version.h"
 #include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/state_feed.h"
-#include "store/apply/user/mentions.h"
-#include "store/apply/user/pending_page.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/user/receipts_user.h"
+#include "store/apply/user/state/state_feed.h"
+#include "store/apply/user/unread/mentions.h"
+#include "store/apply/user/unread/pending_page.h"
 
 /* Clears the chat's "marked as unread" flag, which can be set even if the chat has no unread messages. */
 static void clear_marked_unread(store_fsm *fsm, store_user *user, const char *chat)

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "mesh/version.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/user/presence.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/user/presence/presence.h"
 
 /* Returns the row, or NULL if there is none or it is unreadable (see fsm->error). */
 static const Mesh__GroupPeers *load(store_fsm *fsm, const store_key *key)

@@ -5,8 +5,8 @@
 
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
 #include "store/apply/model/admin.h"
+#include "store/apply/notice/notice.h"
 #include "store/apply/user/blocks.h"
 
 const store_member *store_import_author_lookup(store_fsm *fsm, const store_chat *chat, const char *user)

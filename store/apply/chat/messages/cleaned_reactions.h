@@ -1,4 +1,4 @@
-/* Hides the entries of a banned user's reactions from `history` after a clean-up (store/apply/user/ban_cleanup.h).
+/* Hides the entries of a banned user's reactions from `history` after a clean-up (store/apply/user/bans/ban_cleanup.h).
  * Inboxes still deliver them whole, so that the counts on each device stay right. Needs STORE_GROUP_LEVEL_V2. */
 #ifndef STORE_CLEANED_REACTIONS_H
 #define STORE_CLEANED_REACTIONS_H

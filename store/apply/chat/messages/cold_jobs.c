@@ -3,7 +3,7 @@
 
 #include "store/apply/cold/cold_block.h"
 #include "store/apply/common/chain.h"
-#include "store/apply/common/notice.h"
+#include "store/apply/notice/notice.h"
 
 void store_cold_jobs_add(store_fsm *fsm, const store_chat *chat, uint64_t first_seq, const Mesh__Marks *step)
 {

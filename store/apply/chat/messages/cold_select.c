@@ -9,10 +9,10 @@
 #include "mesh/version.h"
 #include "store/apply/chat/messages/redelivery.h"
 #include "store/apply/cold/cold_block.h"
-#include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/retention_rules.h"
-#include "store/apply/common/search_index.h"
+#include "store/apply/retention/retention_rules.h"
+#include "store/apply/search/search_index.h"
+#include "store/apply/user/inbox/copy_merge.h"
 
 /* Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define NEW_ENTRIES_MAX 1024 /* entries that store_cold_select_is_referenced examines */

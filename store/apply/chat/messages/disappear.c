@@ -1,7 +1,7 @@
 /* Starts the timers of disappearing messages. */
 #include "store/apply/chat/messages/disappear.h"
 
-#include "store/apply/common/due_index.h"
+#include "store/apply/retention/due_index.h"
 
 uint64_t store_disappear_start(store_fsm *fsm, const store_chat *chat, uint64_t seq, uint32_t timer_s)
 {

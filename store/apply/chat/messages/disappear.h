@@ -1,5 +1,5 @@
 /* Disappearing messages. While a chat has a timer (the rule disappear_s), each new message gets an expires_ms and a row
- * in the due index (store/apply/common/due_index.h). When the row is due, the message is deleted for everyone in the
+ * in the due index (store/apply/retention/due_index.h). When the row is due, the message is deleted for everyone in the
  * ordinary way, which also covers its copies, quotes, edits, pin and files, and clients that know nothing of timers.
  *
  * Timers follow the leader's wall clock, because the retention clock advances only once an hour. */

@@ -10,8 +10,8 @@
 #include "store/apply/chat/messages/reply.h"
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
-#include "store/apply/common/tenant_rows.h"
+#include "store/apply/notice/notice.h"
+#include "store/apply/tenant/tenant_rows.h"
 
 #define NO_PLACE SIZE_MAX
 

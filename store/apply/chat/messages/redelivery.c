@@ -3,9 +3,9 @@
 
 #include "mesh/base/num.h"
 #include "mesh/version.h"
-#include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
+#include "store/apply/user/inbox/copy_merge.h"
 
 bool store_redelivery_is_enabled(const store_fsm *fsm)
 {

@@ -1,6 +1,6 @@
 /* Removes edited, deleted or expired text from the copies of a chat's entries on other shards
- * (store/apply/common/copy.h). The chat sends an existing entry that describes the change through the outbox again, and
- * each receiving shard updates its copies. An inbox that already has the entry gets no new row.
+ * (store/apply/user/inbox/copy.h). The chat sends an existing entry that describes the change through the outbox again,
+ * and each receiving shard updates its copies. An inbox that already has the entry gets no new row.
  *
  * Using the outbox ensures that no copy is missed. The outbox reaches former members, and follows an inbox that moves
  * to another shard. An inbox also accepts an entry only after all earlier ones.
@@ -31,7 +31,7 @@ bool store_redelivery_is_enabled(const store_fsm *fsm);
 
 /* Tells other shards that the chat's entries up to chat->expired_seq have expired. To do so, it adds that seq to the
  * chat's last entry and delivers the entry again. Each receiving shard then removes the text from its copies of the
- * expired entries (store/apply/user/erase_names.h). */
+ * expired entries (store/apply/user/inbox/erase_names.h). */
 void store_redelivery_announce_expiry(store_fsm *fsm, const store_chat *chat);
 
 /* Delivers the entry again, unless it is cold or gone. An inbox that lacks earlier entries reports the gap. */

@@ -11,8 +11,8 @@
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
-#include "store/apply/common/retention_rules.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/retention/retention_rules.h"
 
 static mesh_fault read_visible(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,
                                Mesh__Entry **entry_p)

@@ -4,7 +4,7 @@
 #include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
-#include "store/apply/common/tenant_rows.h"
+#include "store/apply/tenant/tenant_rows.h"
 
 static bool depends_on_limit(const Mesh__Msg *msg)
 {

@@ -1,8 +1,8 @@
 /* Decides whether a chat is listed, and maintains its row in the room directory. */
 #include "store/apply/chat/settings/listing.h"
 
-#include "store/apply/common/tenant_index.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/tenant/tenant_index.h"
 
 bool store_listing_after(const store_chat *chat, const Mesh__Rules *rules)
 {

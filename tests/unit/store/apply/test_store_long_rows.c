@@ -2,7 +2,7 @@
  * sends them in pieces. The fixture fails a test if the store sends a message that its receiver would reject. */
 #include "mesh/version.h"
 #include "store/apply/chat/reports.h"
-#include "store/apply/common/search_journal.h"
+#include "store/apply/search/search_journal.h"
 #include "store/core/core_state.h"
 #include "store/leader/search_indexer.h"
 #include "tests/fixtures/store/blocks.h"

@@ -1,7 +1,7 @@
 /* Tests the store's webhook queue: which events are queued, how they are stored, and when jobs are sent and retried. */
 #include "mesh/conf/conf_priv.h"
-#include "store/apply/common/webhook_queue.h"
 #include "store/apply/read/read_webhook_job.h"
+#include "store/apply/webhooks/webhook_queue.h"
 #include "store/core/core_state.h"
 #include "store/webhooks/webhooks_state.h"
 #include "tests/fixtures/store/edits.h"

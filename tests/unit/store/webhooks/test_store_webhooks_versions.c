@@ -1,7 +1,7 @@
 /* Tests the webhook event `versions`: its copies, their limits, and the gaps that those limits cause. */
 #include "mesh/base/num.h"
 #include "mesh/conf/conf_priv.h"
-#include "store/apply/common/webhook_versions.h"
+#include "store/apply/webhooks/webhook_versions.h"
 #include "store/core/core_state.h"
 #include "store/recovery/salvage_rows.h"
 #include "store/webhooks/webhooks_state.h"

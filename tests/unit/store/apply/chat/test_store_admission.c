@@ -1,10 +1,10 @@
 /* Tests invite links, joining, bans, mutes, slow mode and the channel post rate. */
 #include "mesh/msg/invite.h"
 #include "mesh/version.h"
+#include "store/apply/access/bans.h"
 #include "store/apply/admission/invites.h"
-#include "store/apply/common/bans.h"
 #include "store/apply/message_types.h"
-#include "store/apply/user/erase.h"
+#include "store/apply/user/erasure/erase.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/state.h"

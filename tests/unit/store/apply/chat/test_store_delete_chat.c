@@ -1,8 +1,8 @@
 /* Tests chat_delete and the removal of message metadata, both on the chat's shard and in another shard's copies of the
  * messages. */
 #include "store/apply/chat/delete_chat.h"
-#include "store/apply/common/retention_rules.h"
-#include "store/apply/user/inbox_row.h"
+#include "store/apply/retention/retention_rules.h"
+#include "store/apply/user/inbox/inbox_row.h"
 #include "store/core/core_state.h"
 #include "store/recovery/restore_copies.h"
 #include "tests/fixtures/store/cold_blocks.h"

@@ -1,5 +1,5 @@
 /* Tests unread mention counts: how they rise and fall, and how the chat list reports them. */
-#include "store/apply/common/notice.h"
+#include "store/apply/notice/notice.h"
 #include "tests/fixtures/store/state.h"
 
 /* Appends a message from ann, in a group on another shard, to bob's inbox. */

@@ -1,5 +1,5 @@
 /* Tests receipts when users and their chat are on different shards, with store and router failures. */
-#include "store/apply/common/notice.h"
+#include "store/apply/notice/notice.h"
 #include "tests/fixtures/store/two_shards.h"
 
 /* Ann and her chat with bob are on shard 0. Bob is on shard 1. */

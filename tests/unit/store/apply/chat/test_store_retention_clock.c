@@ -1,7 +1,7 @@
 /* Tests that messages never expire too early, whether because of a clock jump or a retention rule that is reverted.
  * Also tests who may set the retention of a direct chat. */
 #include "store/apply/chat/message_retention.h"
-#include "store/apply/common/retention_clock.h"
+#include "store/apply/retention/retention_clock.h"
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/retention.h"

@@ -3,7 +3,7 @@
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/messages/reactions.h"
-#include "store/apply/user/erase.h"
+#include "store/apply/user/erasure/erase.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/retention.h"

@@ -1,5 +1,5 @@
 /* Tests the age of messages that are stored under a wrong clock, or after one. */
-#include "store/apply/common/trusted_time.h"
+#include "store/apply/retention/trusted_time.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/audience.h"
 #include "tests/fixtures/store/blocks.h"

@@ -1,7 +1,7 @@
 /* Tests that `read.all` and the login of a new device cost what has changed, and miss no chat. */
 #include "mesh/base/rand.h"
-#include "store/apply/common/notice.h"
 #include "store/apply/model/fsm_state.h"
+#include "store/apply/notice/notice.h"
 #include "store/recovery/salvage.h"
 #include "tests/fixtures/store/subscribers.h"
 #include "tests/fixtures/store/two_shards.h"

@@ -1,5 +1,5 @@
 /* Tests user erasure: no row on either shard keeps the user's texts or name, even after restarts and slot moves. */
-#include "store/apply/user/erase.h"
+#include "store/apply/user/erasure/erase.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/presence.h"

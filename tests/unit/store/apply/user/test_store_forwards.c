@@ -1,5 +1,5 @@
 /* Tests that an erasure deletes the forwards of a user's messages, in chats that the user has never been in. */
-#include "store/apply/user/erase.h"
+#include "store/apply/user/erasure/erase.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/subscribers.h"
 #include "tests/fixtures/store/two_shards.h"

@@ -3,7 +3,7 @@
 #include "tests/fixtures/store/state.h"
 
 #include "store/apply/user/apply_inbox.h"
-#include "store/apply/user/inbox_tail.h"
+#include "store/apply/user/inbox/inbox_tail.h"
 #include "store/core/core_state.h"
 
 #define STEPS 600

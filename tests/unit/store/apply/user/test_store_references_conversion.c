@@ -1,6 +1,6 @@
 /* Tests the conversion of legacy inbox rows, which contain a message, to rows that reference a shared copy of it. */
 #include "store/apply/user/apply_inbox.h"
-#include "store/apply/user/inbox_sweep.h"
+#include "store/apply/user/inbox/inbox_sweep.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/copies.h"
 

@@ -1,6 +1,6 @@
 /* Tests that an erased user is removed from the copies of messages that other shards keep. */
 #include "store/apply/slot_rows.h"
-#include "store/apply/user/erase.h"
+#include "store/apply/user/erasure/erase.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/presence.h"

@@ -1,5 +1,5 @@
 /* Tests that changes to messages reach former members. */
-#include "store/apply/user/hidden_messages.h"
+#include "store/apply/user/state/hidden_messages.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/copies.h"
 

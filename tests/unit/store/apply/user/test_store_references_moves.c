@@ -1,7 +1,7 @@
 /* Tests the copies of messages that a shard keeps for its inboxes, when a slot moves to another shard or a backup is
  * restored. */
 #include "store/apply/model/metrics.h"
-#include "store/apply/user/inbox_sweep.h"
+#include "store/apply/user/inbox/inbox_sweep.h"
 #include "store/core/core_state.h"
 #include "store/recovery/restore_copies.h"
 #include "tests/fixtures/store/copies.h"

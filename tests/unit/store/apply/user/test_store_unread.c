@@ -2,7 +2,7 @@
  * in docs/reference/derived-state.md. */
 #include "mesh/base/num.h"
 #include "mesh/base/rand.h"
-#include "store/apply/user/unread.h"
+#include "store/apply/user/unread/unread.h"
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/edits.h"
