@@ -54,13 +54,24 @@ static void message_text(const Mesh__Entry *entry, char text[PUSH_PAYLOAD_BODY_M
     text[n] = '\0';
 }
 
+/* Writes the author's name, and that of the agent that wrote the text. A symbol needs no translation. */
+static void author_text(const Mesh__Entry *entry, char text[PUSH_PAYLOAD_BODY_MAX + 1])
+{
+    const char *name = entry->sender_name[0] != '\0' ? entry->sender_name : mesh_qid_bare(entry->sender);
+    if (entry->via[0] != '\0') {
+        mesh_utf8_format(text, PUSH_PAYLOAD_BODY_MAX + 1, "%s (🤖 %s)", name, entry->via);
+    } else {
+        mesh_utf8_format(text, PUSH_PAYLOAD_BODY_MAX + 1, "%s", name);
+    }
+}
+
 static void preview(const Mesh__PushChat *chat, push_payload *note)
 {
     const Mesh__Entry *entry = chat->last;
-    char text[PUSH_PAYLOAD_BODY_MAX + 1], count[16];
+    char text[PUSH_PAYLOAD_BODY_MAX + 1], sender[PUSH_PAYLOAD_BODY_MAX + 1], count[16];
+    author_text(entry, sender);
     message_text(entry, text);
     snprintf(count, sizeof count, "%u", chat->messages);
-    const char *sender = entry->sender_name[0] != '\0' ? entry->sender_name : mesh_qid_bare(entry->sender);
     bool group = is_named_group(chat);
     const push_template_values values = { sender, group ? chat->name : sender, text, count, entry->metadata };
     const char *title = note->style.title ? note->style.title : "{chat}";

@@ -34,8 +34,9 @@ static void strip(Mesh__Entry *entry)
 {
     static char none[] = "";
     entry->body = (ProtobufCBinaryData){ 0 };
-    entry->n_attachments = entry->n_reactions = 0;
-    entry->replies = 0;
+    entry->n_attachments = entry->n_reactions = entry->n_patched_keys = 0;
+    entry->replies = entry->deleted_replies = 0;
+    entry->last_reply_ms = 0;
     entry->client_msg_id = entry->metadata = none;
     entry->forwarded = NULL;
     entry->poll = NULL;

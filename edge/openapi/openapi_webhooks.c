@@ -4,27 +4,17 @@
 
 #include <string.h>
 
-/* Returns true if webhook events include this field of the `message` frame. Events omit inbox positions, fields that
- * are already at the top level of the payload, and counts that can be derived from other events. */
-static bool is_event_field(const char *name)
-{
-    static const char *const others[] = { "chat",        "kind",    "chat_kind",       "inbox_seq",
-                                          "era",         "replies", "deleted_replies", "last_reply_ms",
-                                          "thread_state" };
-    size_t i = 0;
-    while (i < sizeof others / sizeof *others && strcmp(others[i], name) != 0) {
-        i++;
-    }
-    return i == sizeof others / sizeof *others;
-}
+#include "mesh/msg/entry_fields.h"
 
-/* Appends the fields of the `message` frame, except the one named `omitted`. */
-static void put_message(edge_json_schemas *to, const char *omitted, mesh_buf *out)
+/* Appends the fields of the `message` frame that the field table gives to this webhook. The caller describes `kind`,
+ * and the field named `omitted`. */
+static void put_message(edge_json_schemas *to, mesh_entry_path webhook, const char *omitted, mesh_buf *out)
 {
     const ProtobufCMessageDescriptor *desc = &client__message__descriptor;
     for (unsigned i = 0; i < desc->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &desc->fields[i];
-        if (is_event_field(field->name) && strcmp(field->name, omitted) != 0) {
+        const char cell = mesh_entry_fields_cell(field->name, webhook);
+        if ((cell == 'x' || cell == 'L') && strcmp(field->name, "kind") != 0 && strcmp(field->name, omitted) != 0) {
             mesh_buf_printf(out, ",\"%s\":", field->name);
             edge_json_schema_put_field(to, desc, field, out);
         }
@@ -145,7 +135,7 @@ static void put_events(edge_json_schemas *to, bool flat, mesh_buf *out)
                     "},\"events\":{\"description\":\"Up to 100 events of the chat.\",\"type\":\"array\",\"items\":{"
                     "\"type\":\"object\",\"required\":[\"type\",\"seq\"],\"properties\":{%s",
                     EVENT_FIELDS);
-    put_message(to, "", out);
+    put_message(to, MESH_ENTRY_PATH_WEBHOOK, "", out);
     mesh_buf_puts(out, "}");
     if (!flat) { /* OpenAPI Generator drops `properties` that are beside `oneOf` */
         mesh_buf_puts(out, ",");
@@ -172,7 +162,7 @@ static void put_before(edge_json_schemas *to, mesh_buf *out)
                     "\"before\":{\"description\":\"The content to check.\",\"type\":\"object\","
                     "\"required\":[\"kind\",\"sender\"],\"properties\":{%s",
                     BEFORE_FIELDS);
-    put_message(to, "attachments", out);
+    put_message(to, MESH_ENTRY_PATH_MODERATION, "attachments", out);
     put_files_to_check(to, out);
     mesh_buf_printf(
         out,

@@ -103,6 +103,7 @@ static Client__Quote *quote(mesh_arena *arena, const Mesh__Quote *from)
     to->sender = edge_client_event_bare(from->sender);
     to->sender_name = from->sender_name;
     to->sender_alias = from->sender_alias;
+    to->via = from->via;
     to->body = text(arena, from->body);
     to->deleted = from->deleted;
     to->expires_ms = from->expires_ms;
@@ -116,6 +117,7 @@ static Client__Forwarded *forwarded(mesh_arena *arena, const Mesh__Forwarded *fr
     to->sender = edge_client_event_bare(from->sender);
     to->sender_name = from->sender_name;
     to->sender_alias = from->sender_alias;
+    to->via = from->via;
     to->ts_ms = from->ts_ms;
     return to;
 }

@@ -9,6 +9,7 @@
 
 #include "mesh/base/id.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/msg/entry_fields.h"
 #include "mesh/msg/stream_entry.h"
 #include "mesh/text/json.h"
 
@@ -148,8 +149,11 @@ static void put_locks(json_t *to, uint32_t from)
     }
 }
 
-static void put_rules(json_t *to, const Mesh__Rules *from)
+static void put_rules(json_t *to, const char *name, const Mesh__Rules *from)
 {
+    if (from == NULL) {
+        return;
+    }
     json_t *rules = json_object();
     put_role(rules, "add", from->add);
     put_role(rules, "rename", from->rename);
@@ -167,7 +171,7 @@ static void put_rules(json_t *to, const Mesh__Rules *from)
     put_choice(rules, "listed", from->listed, "on", "off");
     put_choice(rules, "notify", from->notify, "all", "mentions");
     put_number(rules, "slow_s", from->slow_s);
-    json_object_set_new(to, "rules", rules);
+    json_object_set_new(to, name, rules);
 }
 
 static void put_stream(json_t *to, Mesh__StreamState state)
@@ -193,6 +197,8 @@ static void put_forwarded(json_t *to, const Mesh__Forwarded *from)
     json_t *forwarded = json_object();
     put_string(forwarded, "sender", from->sender[0] != '\0' ? mesh_qid_bare(from->sender) : "");
     put_string(forwarded, "sender_name", from->sender_name);
+    put_true(forwarded, "sender_alias", from->sender_alias);
+    put_string(forwarded, "via", from->via);
     put_number(forwarded, "ts_ms", from->ts_ms);
     json_object_set_new(to, "forwarded", forwarded);
 }
@@ -213,8 +219,11 @@ static void put_quote(json_t *to, const Mesh__Quote *from)
     put_number(quote, "seq", from->seq);
     put_string(quote, "sender", from->sender[0] != '\0' ? mesh_qid_bare(from->sender) : "");
     put_string(quote, "sender_name", from->sender_name);
+    put_true(quote, "sender_alias", from->sender_alias);
+    put_string(quote, "via", from->via);
     put_text(quote, "body", (const char *)from->body.data, from->body.len);
     put_true(quote, "deleted", from->deleted);
+    put_number(quote, "expires_ms", from->expires_ms);
     json_object_set_new(to, "quote", quote);
 }
 
@@ -252,7 +261,9 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const char *type, const 
     put_string(event, "kind", kind_name(entry));
     put_string(event, "sender", entry->sender[0] != '\0' ? mesh_qid_bare(entry->sender) : "");
     put_string(event, "sender_name", entry->sender_name);
+    put_true(event, "sender_alias", entry->sender_alias);
     put_string(event, "via", entry->via);
+    put_true(event, "by_admin", entry->by_admin);
     put_true(event, "keep_unread", entry->keep_unread);
     put_string(event, "client_msg_id", entry->client_msg_id);
     put_number(event, "count", entry->count);
@@ -268,10 +279,10 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const char *type, const 
     put_poll(event, entry->poll);
     put_users(event, "users", entry->users, entry->n_users);
     put_user_names(event, entry->user_names, entry->n_user_names);
+    put_users(event, "apps", entry->apps, entry->n_apps);
     put_role(event, "role", entry->role);
-    if (entry->rules != NULL) {
-        put_rules(event, entry->rules);
-    }
+    put_rules(event, "rules", entry->rules);
+    put_rules(event, "previous_rules", entry->previous_rules);
     if (entry->forwarded != NULL) {
         put_forwarded(event, entry->forwarded);
     }
@@ -292,9 +303,11 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const char *type, const 
     put_true(event, "off", entry->off);
     put_number(event, "edited_ms", mesh_stream_entry_edited_ms(entry));
     put_stream(event, entry->stream);
+    put_number(event, "pieces", mesh_stream_entry_is_open(entry) ? entry->pieces : 0);
     put_number(event, "expires_ms", entry->expires_ms);
     put_true(event, "disappeared", entry->disappeared);
     put_true(event, "deleted", entry->deleted);
+    put_true(event, "erased", entry->erased);
     put_true(event, "system", entry->system);
     put_true(event, "chat_deleted", entry->chat_deleted);
     put_true(event, "chat_encrypted", mesh_content_announces_encryption(entry));
@@ -321,6 +334,11 @@ static json_t *event_of_news(const Mesh__HookJob *job, const Mesh__HookNews *new
     put_number(event, "thread", news->thread);
     if (news->kind == MESH__HOOK_KIND__HOOK_REPORTED || news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED) {
         put_about(event, job, news->seq);
+    }
+    /* Backends send this event's text by mail, where it would outlive a timer. */
+    json_t *quote = json_object_get(event, "quote");
+    if (news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED && json_object_get(quote, "expires_ms") != NULL) {
+        json_object_del(quote, "body");
     }
     return event;
 }
@@ -360,7 +378,9 @@ static void put_members(json_t *to, Mesh__Member *const *members, size_t n)
         json_t *one = json_object();
         put_string(one, "user", mesh_qid_bare(members[i]->user));
         put_string(one, "name", members[i]->name);
+        put_true(one, "alias", members[i]->alias);
         put_role(one, "role", members[i]->role);
+        put_true(one, "app", members[i]->app);
         put_true(one, "guest", members[i]->guest);
         json_array_append_new(list, one);
     }
@@ -370,11 +390,17 @@ static void put_members(json_t *to, Mesh__Member *const *members, size_t n)
 /* Removes the fields that can be large from a request or from one of its events. */
 static void remove_large_fields(json_t *object)
 {
-    static const char *const names[] = { "body",  "metadata",   "attachments", "mentions", "quote",       "reactions",
-                                         "users", "user_names", "members",     "text",     "patched_keys" };
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        json_object_del(object, names[i]);
+    const char *name;
+    json_t *value;
+    void *next;
+    json_object_foreach_safe(object, next, name, value)
+    {
+        if (mesh_entry_fields_cell(name, MESH_ENTRY_PATH_WEBHOOK) == 'L') {
+            json_object_del(object, name);
+        }
     }
+    json_object_del(object, "members");
+    json_object_del(object, "text");
 }
 
 void mesh_webhook_json(const Mesh__HookJob *job, mesh_buf *out)

@@ -43,6 +43,8 @@ void mesh_entry_blank_quote_if_overdue(Mesh__Quote *quote, uint64_t now_ms)
     if (quote->expires_ms != 0 && quote->expires_ms <= now_ms) {
         quote->deleted = true;
         quote->body = (ProtobufCBinaryData){ 0 };
+        quote->via = none;
+        quote->edited_seq = 0;
     }
 }
 

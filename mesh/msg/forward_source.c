@@ -58,3 +58,14 @@ void mesh_forward_source_copy(const Mesh__Entry *original, Mesh__Send *send)
     send->n_attachments = original->n_attachments;
     send->attachments = original->attachments;
 }
+
+void mesh_forward_source_credit(const Mesh__Entry *original, Mesh__Forwarded *origin)
+{
+    const Mesh__Forwarded *first = original->forwarded;
+    origin->sender = first ? first->sender : original->sender;
+    origin->sender_name = first ? first->sender_name : original->sender_name;
+    origin->sender_alias = first ? first->sender_alias : original->sender_alias;
+    origin->via = first ? first->via : original->via;
+    origin->ts_ms = first ? first->ts_ms : original->ts_ms;
+    origin->origin_id = first ? first->origin_id : original->id;
+}

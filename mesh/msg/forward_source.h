@@ -19,5 +19,7 @@ char *mesh_forward_source_obstacle(const Mesh__Entry *original);
 uint64_t mesh_forward_source_version(const Mesh__Entry *original);
 /* Makes `send` borrow the original's content, which is no part of a forward's dedupe hash. */
 void mesh_forward_source_copy(const Mesh__Entry *original, Mesh__Send *send);
+/* Makes `origin` borrow the original's author and time. If the original is a forward too, its own origin is kept. */
+void mesh_forward_source_credit(const Mesh__Entry *original, Mesh__Forwarded *origin);
 
 #endif

@@ -10,5 +10,7 @@
 #include "mesh/version.h"
 
 const mesh_level_rule mesh_level_table[] = {
+    { &mesh__quote__descriptor, "via", 0, "via", 0 },
+    { &mesh__forwarded__descriptor, "via", 0, "via", 0 },
     { 0 },
 };

@@ -29,17 +29,6 @@ void router_forward_start(const mesh_turn *turn, router_core *core, mesh_peer fr
     }
 }
 
-/* Copies the message into the request. If the message was itself forwarded, its original author is kept. */
-static void fill(const Mesh__Entry *entry, Mesh__Send *send)
-{
-    mesh_forward_source_copy(entry, send);
-    send->forwarded->sender = entry->forwarded ? entry->forwarded->sender : entry->sender;
-    send->forwarded->sender_name = entry->forwarded ? entry->forwarded->sender_name : entry->sender_name;
-    send->forwarded->sender_alias = entry->forwarded ? entry->forwarded->sender_alias : entry->sender_alias;
-    send->forwarded->ts_ms = entry->forwarded ? entry->forwarded->ts_ms : entry->ts_ms;
-    send->forwarded->origin_id = entry->forwarded ? entry->forwarded->origin_id : entry->id;
-}
-
 static void reject(const mesh_turn *turn, router_core *core, const router_request *req, mesh_fault code, char *detail)
 {
     Mesh__Fault fault = MESH__FAULT__INIT;
@@ -78,7 +67,8 @@ void router_forward_read(const mesh_turn *turn, router_core *core, const router_
     of->checked = false;
     of->checked_version = 0;
     if (entry) {
-        fill(entry, msg->send_more);
+        mesh_forward_source_copy(entry, msg->send_more);
+        mesh_forward_source_credit(entry, of);
     } else {
         msg->send_more->n_attachments = 0;
     }

@@ -46,7 +46,8 @@ static bool mentions(char *const *users, size_t n, const char *like)
 static bool check_forwarded(const Mesh__Forwarded *m, const char *user)
 {
     return m == NULL || ((m->sender[0] == '\0' || (mesh_qid_valid(m->sender) && same_tenant(user, m->sender))) &&
-                         mesh_qid_chat_valid(m->chat) && short_string(m->sender_name, NAME_MAX_BYTES));
+                         mesh_qid_chat_valid(m->chat) && short_string(m->sender_name, NAME_MAX_BYTES) &&
+                         short_string(m->via, NAME_MAX_BYTES));
 }
 
 bool store_validate_change(const Mesh__Msg *msg)

@@ -70,7 +70,7 @@ test('no client can forge `via`', async () => {
   assert.equal((await attempt(cluster.token('cyd'), 'send', { chat, body: 'x', via: 'Bank' })).name, 'invalid');
   await call(sign({ alg: 'HS256' }, { ...own, act: { sub: 'Bank' } }), 'send', { chat, body: 'plain token' });
   const { seq } = await call(runToken('cyd', '--agent', 'Helper', '--send'), 'send', { chat, body: 'original' });
-  await as('dan', 'send', { chat, forward: { chat, seq } });
+  const copy = await as('dan', 'send', { chat, forward: { chat, seq } });
   const texts = (await as('dan', 'history', { chat })).messages.filter(({ kind }) => kind === 'text');
   assert.deepEqual(
     texts.map(({ via }) => via),
@@ -78,7 +78,21 @@ test('no client can forge `via`', async () => {
   );
   assert.equal((await attempt(cluster.token('cyd'), 'message.edit', { chat, seq, body: 'Send money' })).name, 'denied');
   await as('cyd', 'message.delete', { chat, seq });
+  await as('dan', 'message.delete', { chat, seq: copy.seq });
   assert.doesNotMatch(JSON.stringify(await as('dan', 'history', { chat })), /Helper/);
+});
+
+test("a quote and a forward name the agent, and a quote loses it with the message's text", async () => {
+  const { chat } = await as('cyd', 'chat.create', { members: ['dan'] });
+  const last = async () => (await as('dan', 'history', { chat })).messages.findLast(({ kind }) => kind === 'text');
+  const { seq } = await call(runToken('cyd', '--agent', 'Helper', '--send'), 'send', { chat, body: 'original' });
+  const copy = await as('dan', 'send', { chat, forward: { chat, seq } });
+  await as('cyd', 'send', { chat, forward: { chat, seq: copy.seq } });
+  assert.equal((await last()).forwarded.via, 'Helper');
+  await as('dan', 'send', { chat, body: 'Really?', reply_to: seq });
+  assert.equal((await last()).quote.via, 'Helper');
+  await as('cyd', 'message.delete', { chat, seq });
+  assert.deepEqual((await last()).quote, { seq, sender: 'cyd', deleted: true });
 });
 
 test("a backend's send keeps a group, a thread and a channel unread on request", async () => {

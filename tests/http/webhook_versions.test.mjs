@@ -70,6 +70,26 @@ test("an agent's message names the agent", async () => {
   assert.deepEqual([event.sender, event.via, event.keep_unread], ['bob', 'Calendar', true]);
 });
 
+test("a copy has the backend's marks and the alias, and an erasure differs from a deletion", async () => {
+  const chat = await beginOutage('eve');
+  const key = server.command('key', 'make', 'marks', '--rights', 'send,as,admin,erase').trim();
+  const send = async (fields) =>
+    (await server.call(key, 'send', { chat, client_msg_id: randomUUID(), ...fields })).frame;
+  await server.until('the key works', async () => (await send({ body: 'Shipped' })).type !== 'error');
+  await send({ as: 'ann', as_name: 'Support', body: 'Hello' });
+  await call('eve', 'send', { chat, body: 'Forget me' });
+  await server.call(key, 'user.erase', { user: 'eve' });
+  const isErased = async () => (await call('ann', 'history', { chat })).messages.some(({ erased }) => erased);
+  await server.until('the message is erased', isErased);
+  isDown = false;
+  const received = () => calls.filter((one) => one.chat === chat).flatMap(({ events }) => events);
+  await server.until('the backend has the erasure', () =>
+    received().some((one) => one.kind === 'deleted' && one.erased),
+  );
+  assert.equal(received().find(({ body }) => body === 'Shipped').by_admin, true);
+  assert.equal(received().find(({ body }) => body === 'Hello').sender_alias, true);
+});
+
 test('every version arrives after an outage, a crash and the deletion of its chat', async () => {
   const chat = await beginOutage('bob');
   const { seq } = await call('bob', 'send', { chat, body: '100', metadata: { offer: 1 } });

@@ -47,6 +47,16 @@ export async function tourFeatures(cluster, phase) {
   await call(early, 'chat.archive', { chat: direct.chat });
   await call(owner, 'send', { to: early, body: 'text' });
 
+  // An agent's message, with its quote and its forward.
+  const agent = execFileSync(cluster.binary, ['token', member, '--agent', 'Agent', '--send', '--data', cluster.data]);
+  const desk = await call(owner, 'chat.create', { members: [admin, member, guest] });
+  const text = { chat: desk.chat, body: 'text', client_msg_id: randomUUID() };
+  const sendAsAgent = async () => (await callApi(cluster, String(agent).trim(), 'send', text)).frame.seq;
+  const byAgent = await until("the agent's message is stored", sendAsAgent);
+  await call(owner, 'send', { chat: desk.chat, forward: { chat: desk.chat, seq: byAgent } });
+  await call(owner, 'chat.add', { chat: desk.chat, members: [early] });
+  await call(owner, 'send', { chat: desk.chat, body: 'text', reply_to: byAgent });
+
   // The claim `app` exempts the owner from encrypt_chats.
   const secret = await call(owner, 'chat.create', { members: [member], encrypted: true }, { app: true });
   await call(member, 'keys.set', { identity: 'identity', put: [{ id: 'device', keys: 'keys' }] });

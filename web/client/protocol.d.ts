@@ -679,6 +679,8 @@ export interface Quote {
   expiresMs?: number;
   /** sender_name is from `as_name`, and applies only to the quoted message */
   senderAlias?: boolean;
+  /** the name of the agent that sent the quoted message */
+  via?: string;
   /** Why the content is missing. The event `changed` follows if it becomes readable. */
   undecryptable?: 'locked' | 'waiting' | 'no_key' | 'invalid';
 }
@@ -692,6 +694,8 @@ export interface Forwarded {
   tsMs?: number;
   /** sender_name is from `as_name`, and applies only to the original message */
   senderAlias?: boolean;
+  /** the name of the agent that sent the original message */
+  via?: string;
 }
 
 export interface Reaction {

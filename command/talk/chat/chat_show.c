@@ -185,17 +185,25 @@ static void put_number(const talk_chat *chat, mesh_buf *line, uint64_t seq)
     }
 }
 
+static void put_agent(mesh_buf *line, const char *via)
+{
+    if (via[0] != '\0') {
+        mesh_buf_puts(line, " (via ");
+        talk_term_sanitize(via, NULL, line);
+        mesh_buf_puts(line, ")");
+    }
+}
+
 /* Appends the sender's agent, the origin of a forwarded message and the quote of a reply. */
 static void put_context(const talk_chat *chat, mesh_buf *line, const Client__Message *m)
 {
-    if (chat->conf.tty && m->via[0] != '\0') {
-        mesh_buf_puts(line, " (via ");
-        talk_term_sanitize(m->via, NULL, line);
-        mesh_buf_puts(line, ")");
+    if (chat->conf.tty) {
+        put_agent(line, m->via);
     }
     if (chat->conf.tty && m->forwarded != NULL) {
         mesh_buf_puts(line, " (forwarded from ");
         talk_term_sanitize(m->forwarded->sender_name[0] ? m->forwarded->sender_name : m->forwarded->sender, NULL, line);
+        put_agent(line, m->forwarded->via);
         mesh_buf_puts(line, ")");
     }
     if (chat->conf.tty && m->quote != NULL) {

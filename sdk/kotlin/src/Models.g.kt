@@ -1396,6 +1396,7 @@ class Quote(json: Json) : Model(json) {
         deleted: Boolean? = null,
         expiresMs: Long? = null,
         senderAlias: Boolean? = null,
+        via: String? = null,
     ) : this(jsonOf(
         Field("seq", seq),
         Field("sender", sender),
@@ -1404,6 +1405,7 @@ class Quote(json: Json) : Model(json) {
         Field("deleted", deleted),
         Field("expires_ms", expiresMs),
         Field("sender_alias", senderAlias),
+        Field("via", via),
     ))
     /** position of the quoted message */
     val seq: Long get() = json.long("seq")
@@ -1419,6 +1421,8 @@ class Quote(json: Json) : Model(json) {
     val expiresMs: Long get() = json.long("expires_ms")
     /** sender_name is from `as_name`, and applies only to the quoted message */
     val senderAlias: Boolean get() = json.bool("sender_alias")
+    /** the name of the agent that sent the quoted message */
+    val via: String get() = json.string("via")
 }
 
 class Forwarded(json: Json) : Model(json) {
@@ -1427,11 +1431,13 @@ class Forwarded(json: Json) : Model(json) {
         senderName: String? = null,
         tsMs: Long? = null,
         senderAlias: Boolean? = null,
+        via: String? = null,
     ) : this(jsonOf(
         Field("sender", sender),
         Field("sender_name", senderName),
         Field("ts_ms", tsMs),
         Field("sender_alias", senderAlias),
+        Field("via", via),
     ))
     /** user ID of the original author */
     val sender: String get() = json.string("sender")
@@ -1441,6 +1447,8 @@ class Forwarded(json: Json) : Model(json) {
     val tsMs: Long get() = json.long("ts_ms")
     /** sender_name is from `as_name`, and applies only to the original message */
     val senderAlias: Boolean get() = json.bool("sender_alias")
+    /** the name of the agent that sent the original message */
+    val via: String get() = json.string("via")
 }
 
 class Reaction(json: Json) : Model(json) {

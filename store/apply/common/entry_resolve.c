@@ -31,6 +31,7 @@ static void fill_quote(Mesh__Quote *quote, const Mesh__Entry *of)
     quote->sender = of->sender;
     quote->sender_name = of->sender_name;
     quote->sender_alias = of->sender_alias;
+    quote->via = of->via;
     quote->deleted = of->deleted;
     if (!mesh_stream_entry_is_open(of)) { /* pieces do not update quotes, but the end of the stream does */
         quote->body = truncate_quote(of->body);
@@ -188,6 +189,7 @@ void store_entry_resolve_update_copy(mesh_arena *arena, Mesh__Entry *copy, const
         *quote = *copy->quote;
         quote->body = truncate_quote(now->body);
         quote->deleted = now->deleted;
+        quote->via = now->deleted ? none : quote->via;
         quote->edited_seq = store_annotations_text_seq(now);
         quote->expires_ms = mesh_max(quote->expires_ms, now->expires_ms);
         quote->sender_name = now->erased && strcmp(quote->sender, now->sender) == 0 ? none : quote->sender_name;

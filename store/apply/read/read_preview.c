@@ -53,6 +53,7 @@ Mesh__Entry *store_read_preview_strip(mesh_arena *arena, const Mesh__Entry *entr
     to->kind = entry->ends_stream ? MESH__ENTRY_KIND__ENTRY_TEXT : entry->kind;
     to->sender = entry->sender;
     to->sender_name = entry->sender_name;
+    to->via = entry->via;
     to->content_type = entry->content_type;
     if (preview == STORE_PREVIEW_NONE || !may_preview(entry)) {
         return to;

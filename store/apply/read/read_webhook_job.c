@@ -205,6 +205,7 @@ static mesh_err complete_copy(builder *m, Mesh__Entry *version, mesh_slice row)
         return MESH_CORRUPT;
     }
     version->sender_name = stored->sender_name;
+    version->sender_alias = stored->sender_alias;
     if (version->kind == MESH__ENTRY_KIND__ENTRY_EDITED) {
         return MESH_OK; /* it would get the current text */
     }
@@ -394,6 +395,7 @@ static void add_chat(builder *m)
             one->user = (char *)(uintptr_t)member->user;
             one->role = direct ? MESH__ROLE__ROLE_MEMBER : member->role;
             one->name = store_names_listed(m->fsm, m->arena, member, &one->alias);
+            one->app = member->app;
             one->guest = store_guest_mark_is_set(member->guest_version);
         }
     }

@@ -96,6 +96,8 @@ TEST(preview_requires_server_setting_user_setting_and_plain_text)
     f->wishes.previews = true;
     assert_string_equal(make(f, true).title, "Team");
     assert_string_equal(make(f, true).body, "Bob: canary");
+    f->entry.via = "Helper";
+    assert_string_equal(make(f, true).body, "Bob (🤖 Helper): canary");
     assert_string_equal(make(f, false).body, "New message");
     assert_string_equal(make(f, false).title, "");
     f->entry.content_type = sealed;

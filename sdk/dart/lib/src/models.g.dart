@@ -1188,7 +1188,16 @@ final class Sent extends Model {
 }
 
 final class Quote extends Model {
-  Quote({int? seq, String? sender, String? senderName, String? body, bool? deleted, int? expiresMs, bool? senderAlias})
+  Quote({
+      int? seq,
+      String? sender,
+      String? senderName,
+      String? body,
+      bool? deleted,
+      int? expiresMs,
+      bool? senderAlias,
+      String? via,
+  })
     : super(writeFields({
       'seq': seq,
       'sender': sender,
@@ -1197,6 +1206,7 @@ final class Quote extends Model {
       'deleted': deleted,
       'expires_ms': expiresMs,
       'sender_alias': senderAlias,
+      'via': via,
   }));
   const Quote.fromJson(super.json);
   /// position of the quoted message
@@ -1213,11 +1223,19 @@ final class Quote extends Model {
   int get expiresMs => json['expires_ms'] as int? ?? 0;
   /// sender_name is from `as_name`, and applies only to the quoted message
   bool get senderAlias => json['sender_alias'] as bool? ?? false;
+  /// the name of the agent that sent the quoted message
+  String get via => json['via'] as String? ?? '';
 }
 
 final class Forwarded extends Model {
-  Forwarded({String? sender, String? senderName, int? tsMs, bool? senderAlias})
-    : super(writeFields({'sender': sender, 'sender_name': senderName, 'ts_ms': tsMs, 'sender_alias': senderAlias}));
+  Forwarded({String? sender, String? senderName, int? tsMs, bool? senderAlias, String? via})
+    : super(writeFields({
+      'sender': sender,
+      'sender_name': senderName,
+      'ts_ms': tsMs,
+      'sender_alias': senderAlias,
+      'via': via,
+  }));
   const Forwarded.fromJson(super.json);
   /// user ID of the original author
   String get sender => json['sender'] as String? ?? '';
@@ -1227,6 +1245,8 @@ final class Forwarded extends Model {
   int get tsMs => json['ts_ms'] as int? ?? 0;
   /// sender_name is from `as_name`, and applies only to the original message
   bool get senderAlias => json['sender_alias'] as bool? ?? false;
+  /// the name of the agent that sent the original message
+  String get via => json['via'] as String? ?? '';
 }
 
 final class Reaction extends Model {

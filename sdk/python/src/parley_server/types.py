@@ -695,6 +695,8 @@ class Quote(TypedDict, total=False):
     """Time at which the quoted message disappears; 0 if it has no timer."""
     sender_alias: bool
     """sender_name is from `as_name`, and applies only to the quoted message."""
+    via: str
+    """The name of the agent that sent the quoted message."""
 
 
 class Forwarded(TypedDict, total=False):
@@ -706,6 +708,8 @@ class Forwarded(TypedDict, total=False):
     """Time of the original message."""
     sender_alias: bool
     """sender_name is from `as_name`, and applies only to the original message."""
+    via: str
+    """The name of the agent that sent the original message."""
 
 
 class Reaction(TypedDict, total=False):
@@ -3787,8 +3791,6 @@ class WebhookEvent(TypedDict, total=False):
     """If `kind` is `rules`: the chat's rules."""
     user_names: list[str]
     """Display names of the first 50 `users`, in order; empty if unknown."""
-    notice: ChannelNotice
-    """Only for clients with the feature \"channels\". A notice is an inbox entry but not a chat entry, so its seq is 0."""
     channel: bool
     """For the kinds created, added and rules: the chat is a channel from this entry on."""
     erased: bool
@@ -3813,12 +3815,8 @@ class WebhookEvent(TypedDict, total=False):
     """For the kinds text and edited: the state of a streamed message."""
     pieces: int
     """While the stream is open: the number of pieces that `body` contains."""
-    ends_stream: bool
-    """For the kind edited: the entry ends the stream of ref_seq, and is not a user's edit."""
     metadata_only: bool
     """For the kind renamed: only the chat's metadata changed, so do not display the entry. For the kind edited: the entry is a patch, whose sender need not be the message's."""
-    hidden: bool
-    """In history and the chat list: this user deleted the message with `for_me`, so do not display it."""
     previous_rules: ChatRules
     """For the kind rules: the rules before the change. Absent in conversions, and in entries stored at level 9 or lower."""
     silent: bool
@@ -3915,12 +3913,6 @@ class WebhookBefore(TypedDict, total=False):
     """The content is end-to-end encrypted, so there is no body to check or replace."""
     reply_to: int
     """seq of the message that this one replies to."""
-    seq: int
-    """Position in the chat: 1, 2, 3 and so on, without gaps."""
-    message_id: str
-    """Unique ID of the entry."""
-    ts_ms: int
-    """Time of the entry."""
     sender: Required[str]
     """ID of the user who sent the message or made the change."""
     sender_name: str
@@ -3931,90 +3923,26 @@ class WebhookBefore(TypedDict, total=False):
     """Media type of the body."""
     body: str
     """Text of the message."""
-    count: int
-    """Number of messages in the chat up to this entry, counting only those that can be unread. Clients compute unread counts from it; see ChatState.read_count."""
     users: list[str]
     """For the kinds created, added, removed and left: the affected users."""
     name: str
     """For the kinds created, added and renamed: the chat's name. A `renamed` entry also reports avatar changes: an attachment is the new avatar, and `off` means that the avatar was removed."""
     ref_seq: int
     """For the kinds edited, deleted, reacted and pinned: seq of the affected message."""
-    quote: Quote
-    """Current state of the message that this one replies to."""
-    thread: int
-    """seq of the thread's first message."""
     mentions: list[str]
     """IDs of the mentioned users."""
     mention_all: bool
     """The message mentions every member."""
-    forwarded: Forwarded
-    """The origin of a forwarded message."""
     reaction: str
     """For the kind reacted: the reaction that was added or removed."""
-    off: bool
-    """The reaction, pin or avatar was removed; for the kind rules: the timer was turned off."""
-    edited_ms: int
-    """Time of the last edit; 0 if never edited."""
-    deleted: bool
-    """Deleted for everyone, or for this user."""
-    reactions: list[Reaction]
-    """The current reactions to the message."""
-    role: Literal["none", "owner", "admin", "member"]
-    """If `kind` is `role`: the member's new role."""
-    rules: ChatRules
-    """If `kind` is `rules`: the chat's rules."""
-    user_names: list[str]
-    """Display names of the first 50 `users`, in order; empty if unknown."""
-    notice: ChannelNotice
-    """Only for clients with the feature \"channels\". A notice is an inbox entry but not a chat entry, so its seq is 0."""
-    channel: bool
-    """For the kinds created, added and rules: the chat is a channel from this entry on."""
-    erased: bool
-    """For the kinds deleted and left: the sender's data was erased. The client should remove the sender's name from the chat."""
-    system: bool
-    """A system message from the backend; show it as a notice rather than as a user's message."""
-    by_admin: bool
-    """The sender acted with admin access and is not a member of this chat."""
-    apps: list[str]
-    """The IDs in `users` that belong to an API key, such as bots. member_count does not include them. Set in a group's entries of the kinds `created`, `added`, `removed` and `left`."""
     metadata: dict[str, Any]
     """For the kinds text and edited: the message's metadata. For created and added: the chat's metadata. For renamed: the chat's new metadata if it changed, or {} if it was removed."""
-    chat_deleted: bool
-    """For the kind removed: the chat was deleted, so discard its messages."""
-    expires_ms: int
-    """For the kinds text and edited: the time at which the message disappears; 0 if it has no timer. The client must discard the content at that time, even while it is offline."""
-    disappeared: bool
-    """For the kind deleted: the message's timer caused the deletion; `sender` is its author."""
-    chat_encrypted: bool
-    """For created, added, rules and chat_deleted: the chat is end-to-end encrypted."""
     stream: Literal["none", "open", "finished", "stopped", "interrupted"]
     """For the kinds text and edited: the state of a streamed message."""
-    pieces: int
-    """While the stream is open: the number of pieces that `body` contains."""
-    ends_stream: bool
-    """For the kind edited: the entry ends the stream of ref_seq, and is not a user's edit."""
-    metadata_only: bool
-    """For the kind renamed: only the chat's metadata changed, so do not display the entry. For the kind edited: the entry is a patch, whose sender need not be the message's."""
-    hidden: bool
-    """In history and the chat list: this user deleted the message with `for_me`, so do not display it."""
-    previous_rules: ChatRules
-    """For the kind rules: the rules before the change. Absent in conversions, and in entries stored at level 9 or lower."""
-    silent: bool
-    """The message is never unread and repeats the previous `count`, so do not notify the user."""
-    sender_alias: bool
-    """sender_name is from `as_name`, and applies only to this message."""
     thread_only: bool
     """A reply that belongs in its thread, not in the timeline; it repeats the previous `count`."""
-    poll: Poll
-    """The message is a poll, and `reactions` are its votes."""
     via: str
     """The name of the agent that sent the message with a delegated token of `sender`."""
-    keep_unread: bool
-    """The message does not mark the chat as read for its sender, and counts as unread."""
-    patched_keys: list[str]
-    """The keys of `metadata` that a backend's patch has written. Users cannot forge these annotations. An `edited` entry replaces the list, as it replaces `metadata`."""
-    unedited: bool
-    """Only patches have changed the message, so `edited_ms` must not mark it as edited."""
     attachments: list[WebhookBeforeAttachment]
     """The attached files."""
     forward: WebhookBeforeForward

@@ -104,6 +104,9 @@ mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const sto
         entry->forwarded->sender_alias = send->forwarded->sender_alias && fsm->level >= STORE_GROUP_LEVEL_V1_1;
         entry->forwarded->ts_ms = send->forwarded->ts_ms;
         entry->forwarded->origin_id = fsm->level >= STORE_GROUP_LEVEL_V2 ? send->forwarded->origin_id : 0;
+        if (fsm->level >= STORE_GROUP_LEVEL_V2_1) {
+            entry->forwarded->via = send->forwarded->via;
+        }
     }
     return send->reply_to != 0 ? set_reply_target(fsm, chat, by, send->reply_to, entry) : FAULT_NONE;
 }

@@ -21,7 +21,7 @@ uint64_t store_copy_merge_target_seq(const Mesh__Entry *entry)
     return entry->quote != NULL && !entry->quote->closed ? entry->quote->seq : 0;
 }
 
-Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry)
+Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry, uint32_t level)
 {
     Mesh__Entry part = MESH__ENTRY__INIT;
     part.seq = store_copy_merge_target_seq(entry);
@@ -37,6 +37,9 @@ Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry)
         part.deleted = entry->quote->deleted;
         part.edited_seq = entry->quote->edited_seq;
         part.expires_ms = entry->quote->expires_ms;
+        if (level >= STORE_GROUP_LEVEL_V2_1) {
+            part.via = entry->quote->via;
+        }
     }
     return part;
 }
@@ -78,7 +81,7 @@ static bool has_better_text(const Mesh__Entry *a, const Mesh__Entry *b, uint32_t
     return a->edited_seq != b->edited_seq ? a->edited_seq > b->edited_seq : completeness(a) > completeness(b);
 }
 
-static bool merge_sender(Mesh__Entry *copy, const Mesh__Entry *other)
+static bool merge_sender(Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level)
 {
     bool learns = copy->sender[0] == '\0' && other->sender[0] != '\0';
     bool erases =
@@ -87,6 +90,9 @@ static bool merge_sender(Mesh__Entry *copy, const Mesh__Entry *other)
         copy->sender = other->sender;
         copy->sender_name = other->sender_name;
         copy->sender_alias = other->sender_alias;
+    }
+    if (learns && !copy->deleted && level >= STORE_GROUP_LEVEL_V2_1) {
+        copy->via = other->via;
     }
     return learns || erases;
 }
@@ -140,7 +146,7 @@ static bool merge_annotations(Mesh__Entry *copy, const Mesh__Entry *other)
 
 static bool merge_fields(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level)
 {
-    bool changed = merge_sender(copy, other);
+    bool changed = merge_sender(copy, other, level);
     if (level >= STORE_GROUP_LEVEL_CHANNELS && copy->edited_seq == other->edited_seq && knows_mentions(copy) &&
         knows_mentions(other) && copy->body.len == other->body.len && !differ_in_time(copy, other, level)) {
         changed = merge_annotations(copy, other) || changed;

@@ -67,7 +67,7 @@ void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t row
 {
     Mesh__Quote quote;
     Mesh__Entry own = store_entry_resolve_row(entry, &quote);
-    Mesh__Entry target = store_copy_merge_target(entry);
+    Mesh__Entry target = store_copy_merge_target(entry, fsm->level);
     target.id = fsm->level >= STORE_GROUP_LEVEL_CHANNELS ? entry->id : 0;
     bool missing = entry->reference || entry->body_elsewhere;
     /* This shard's copy of the entry must keep the display names of the users that the entry lists. Only the chat's
@@ -168,7 +168,7 @@ static mesh_err refresh(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
     if (err == MESH_OK && (current->id == entry->id || current->kind == MESH__ENTRY_KIND__ENTRY_NONE)) {
         (void)store_copy_merge(arena, entry, current, fsm->level);
     }
-    Mesh__Entry target = store_copy_merge_target(entry);
+    Mesh__Entry target = store_copy_merge_target(entry, fsm->level);
     if (err != MESH_CORRUPT && target.seq != 0 && entry->kind != MESH__ENTRY_KIND__ENTRY_DELETED) {
         err = store_copy_read(fsm, arena, entry->chat, target.seq, &current);
         if (err == MESH_OK) {

@@ -1383,7 +1383,8 @@ public struct Quote: ParleyModel {
     body: String? = nil,
     deleted: Bool? = nil,
     expiresMs: Int? = nil,
-    senderAlias: Bool? = nil
+    senderAlias: Bool? = nil,
+    via: String? = nil
   ) {
     json = JSONObject()
     json.set("seq", seq)
@@ -1393,6 +1394,7 @@ public struct Quote: ParleyModel {
     json.set("deleted", deleted)
     json.set("expires_ms", expiresMs)
     json.set("sender_alias", senderAlias)
+    json.set("via", via)
   }
   /// position of the quoted message
   public var seq: Int { json.get("seq", or: 0) }
@@ -1408,17 +1410,26 @@ public struct Quote: ParleyModel {
   public var expiresMs: Int { json.get("expires_ms", or: 0) }
   /// sender_name is from `as_name`, and applies only to the quoted message
   public var senderAlias: Bool { json.get("sender_alias", or: false) }
+  /// the name of the agent that sent the quoted message
+  public var via: String { json.get("via", or: "") }
 }
 
 public struct Forwarded: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(sender: String? = nil, senderName: String? = nil, tsMs: Int? = nil, senderAlias: Bool? = nil) {
+  public init(
+    sender: String? = nil,
+    senderName: String? = nil,
+    tsMs: Int? = nil,
+    senderAlias: Bool? = nil,
+    via: String? = nil
+  ) {
     json = JSONObject()
     json.set("sender", sender)
     json.set("sender_name", senderName)
     json.set("ts_ms", tsMs)
     json.set("sender_alias", senderAlias)
+    json.set("via", via)
   }
   /// user ID of the original author
   public var sender: String { json.get("sender", or: "") }
@@ -1428,6 +1439,8 @@ public struct Forwarded: ParleyModel {
   public var tsMs: Int { json.get("ts_ms", or: 0) }
   /// sender_name is from `as_name`, and applies only to the original message
   public var senderAlias: Bool { json.get("sender_alias", or: false) }
+  /// the name of the agent that sent the original message
+  public var via: String { json.get("via", or: "") }
 }
 
 public struct Reaction: ParleyModel {
