@@ -42,6 +42,7 @@ import {
   errorMessage,
   formatSize,
   textOf,
+  personLabel,
   viaLabel,
 } from '../client/view/format.js';
 import { markOf } from '../client/view/marks.js';
@@ -226,7 +227,7 @@ function stored(model, chat, message, isNext, root) {
     !(custom || translation || buttons || extra || status || files || quote || via || forwarded || isAction) &&
     isLoneEmoji(message.body ?? '');
   const alias = aliasOf(message);
-  const author = authorLabel(names, me, message);
+  const author = personLabel(names, me, message);
   const from =
     !isMine &&
     !isNext &&

@@ -177,11 +177,17 @@ function describeRules({ rules = {}, previousRules, off }) {
 export const senderLabel = (names, me, user) => (user === me ? t.You : names.labelOf(user));
 
 /** @param {Names} names @param {string} me @param {import('./names.js').Authored} message */
-export const authorLabel = (names, me, message) =>
+export const personLabel = (names, me, message) =>
   (message.sender !== me && aliasOf(message)) || senderLabel(names, me, message.sender ?? '');
 
 /** Names the agent that has sent a message for its author, or returns ''. @param {Pick<Message, 'via'>} message */
 export const viaLabel = ({ via }) => (via ? t.via(sanitizeName(via)) : '');
+
+/** Adds a message's agent, if any, to the name of its sender. @param {string} name @param {Pick<Message, 'via'>} message */
+export const withAgent = (name, message) => (message.via ? `${name} (${viaLabel(message)})` : name);
+
+/** @param {Names} names @param {string} me @param {import('./names.js').Authored} message */
+export const authorLabel = (names, me, message) => withAgent(personLabel(names, me, message), message);
 
 const SIZES = ['byte', 'kilobyte', 'megabyte', 'gigabyte'];
 /** @param {number} bytes */

@@ -32,7 +32,8 @@ export function sanitizeName(text) {
   return visible.replace(/\s+/gu, ' ').trim();
 }
 
-/** @typedef {{sender?: string, senderName?: string, senderAlias?: boolean}} Authored A message, quote or forward. */
+/** @typedef {{sender?: string, senderName?: string, senderAlias?: boolean, via?: string}} Authored A message, quote or
+ *   forward. */
 
 /** Returns the sender name that the backend chose for this one message, or '' if it chose none. */
 export const aliasOf = (/** @type {Authored} */ { senderAlias, senderName = '' }) =>

@@ -2,7 +2,7 @@ import { useMemo } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { useClient } from '../../../react/index.js';
 import { hue } from '../../../view/avatars.js';
-import { viaLabel } from '../../../view/format.js';
+import { viaLabel, withAgent } from '../../../view/format.js';
 import { withThumbnails } from '../../../view/media/attachments.js';
 import { linkPreviewOf } from '../../../view/media/metadata.js';
 import { aliasOf } from '../../../view/names.js';
@@ -54,7 +54,7 @@ function Origin({ forwarded }) {
   const t = useTexts();
   return (
     <Label kind="small" color="muted" style={[styles.note, styles.italic]}>
-      {t.forwardedFrom(useAuthor(forwarded))}
+      {t.forwardedFrom(withAgent(useAuthor(forwarded), forwarded))}
     </Label>
   );
 }

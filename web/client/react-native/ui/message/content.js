@@ -93,7 +93,7 @@ export function trustNoteOf(t, chat, message) {
 }
 
 /**
- * Like `authorLabel`, but no other user's name causes a render.
+ * Like `personLabel`, but no other user's name causes a render.
  * @param {import('../../../view/names.js').Authored} authored
  */
 export function useAuthor(authored) {

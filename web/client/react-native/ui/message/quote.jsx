@@ -1,7 +1,7 @@
 import { StyleSheet, View } from 'react-native';
 import { useThreadRoot } from '../../../react/index.js';
 import { hue } from '../../../view/avatars.js';
-import { textOf } from '../../../view/format.js';
+import { textOf, withAgent } from '../../../view/format.js';
 import { Label } from '../base/label.jsx';
 import { useList } from '../chat/list_context.js';
 import { useTexts, useTheme } from '../contexts.js';
@@ -16,7 +16,7 @@ function Excerpt({ chat, quote, onLongPress }) {
   const t = useTexts();
   const { senders } = useTheme();
   const { jump } = useList();
-  const author = useAuthor(quote);
+  const author = withAgent(useAuthor(quote), quote);
   const isBlocked = useIsFromBlocked({ ...quote, chat });
   const text = isBlocked ? t.blockedMessage : textOf(quote).replaceAll('\n', ' ') || '…';
   const color = senders[hue(quote.sender ?? '')];

@@ -1,5 +1,5 @@
 // What a screen reader says about a message, and what it can do with one.
-import { formatDeadline, formatTime, textOf } from '../../../view/format.js';
+import { formatDeadline, formatTime, textOf, withAgent } from '../../../view/format.js';
 import { isEdited } from '../../../view/media/metadata.js';
 import { useList } from '../chat/list_context.js';
 import { useTexts } from '../contexts.js';
@@ -60,7 +60,7 @@ export const markText = (t, mark) => (mark === 'failed' ? t.notSent : t.marks[ma
 export function useSpeech({ message, mark, onLongPress }, hasText) {
   const t = useTexts();
   const { traits, openLink } = useList();
-  const author = useAuthor(message);
+  const author = withAgent(useAuthor(message), message);
   const text = hasText ? spokenText(message) : '';
   const parts = [
     text ? `${author}: ${text}` : author,
