@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/message_fields.h"
 #include "client/session_priv.h"
 #include "mesh/base/alloc.h"
 
@@ -108,12 +109,7 @@ void client_marks_deliver(client_session *s, const Client__Message *m)
     if (is_listed(mark->hidden, mark->n_hidden,
                   m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED ? m->ref_seq : m->seq)) {
         shown.deleted = true;
-        shown.body = shown.content_type = (char *)"";
-        shown.n_attachments = shown.n_mentions = shown.n_reactions = 0;
-        shown.mention_all = false;
-        shown.quote = NULL;
-        shown.forwarded = NULL;
-        shown.poll = NULL;
+        client_message_fields_delete(&shown);
     }
     s->counts.messages++;
     if (s->handler->message) {

@@ -14,7 +14,8 @@ from itertools import takewhile
 
 import state_fields
 from api import Api, Json, Rejected
-from message_fields import IMPORTED, losses
+from message_fields import IMPORTED
+from message_losses import losses
 from source import Skipped, Source
 
 BATCH_MESSAGES = 200

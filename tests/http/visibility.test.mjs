@@ -267,7 +267,7 @@ async function pathsThatShow(w, rule) {
 
 test('every read request and every webhook event is listed', () => {
   const [reads] = readTraits('LOW_PRIORITY');
-  assert.deepEqual([...Object.keys(READS), ...READS_WITHOUT_MESSAGES, ...EXEMPT_READS].sort(), [...reads.types].sort());
+  assert.deepEqual([...Object.keys(READS), ...READS_WITHOUT_MESSAGES, ...EXEMPT_READS].sort(), [...reads.items].sort());
   const proto = readFileSync(new URL('../../proto/mesh.proto', import.meta.url), 'utf8');
   const kinds = [...proto.matchAll(/^ {2}HOOK_(\w+) = [1-9]/gm)].map(([, kind]) => kind.toLowerCase());
   assert.deepEqual([...EVENTS_WITH_MESSAGES, ...EVENTS_WITHOUT_MESSAGES, ...EXEMPT_EVENTS].sort(), kinds.sort());

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { after, before, describe, test } from 'node:test';
+import { readFieldSets } from '../../scripts/generate/lib/message_fields.mjs';
 import { parseProto } from '../../scripts/generate/lib/proto_reader.mjs';
 import { parley, tempDir } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
@@ -203,17 +204,11 @@ describe('undo copy', () => {
   });
 
   test('every field of a message is either copied or reported', async () => {
-    const script = `import json, message_fields as f
-print(json.dumps([[*f.IMPORTED, *f.TRANSLATED, *f.ASSIGNED, *f.LOST, *f.NOT_IN_MESSAGES], f.losses({"seq": 1, "new": 1})]))`;
+    const script = `import json, message_losses as m
+print(json.dumps([sorted(m.LOST), m.losses({"seq": 1, "new": 1})]))`;
     const cwd = new URL('../../scripts/undo', import.meta.url);
-    const [known, losses] = JSON.parse(execFileSync('python3', ['-B', '-c', script], { cwd, encoding: 'utf8' }));
-    const { Message } = (await live.server.call(null, 'openapi.json')).frame.components.schemas;
-    const fields = Object.keys(Message.properties).sort();
-    assert.deepEqual(
-      known.sort(),
-      fields,
-      'decide in scripts/undo/message_fields.py what a copy does with a new field',
-    );
+    const [described, losses] = JSON.parse(execFileSync('python3', ['-B', '-c', script], { cwd, encoding: 'utf8' }));
+    assert.deepEqual(described, readFieldSets('LOST')[0].items.sort(), 'describe the loss in message_losses.py');
     assert.deepEqual(losses, ['the field new']);
   });
 

@@ -1,5 +1,13 @@
 // Pure functions that apply inbox entries, chat summaries and the user's own changes to cached chats and messages.
 // They implement the rules in docs/reference/derived-state.md.
+import { withFieldsOf, withoutFields } from './fields.js';
+import {
+  CIPHERTEXT_FIELDS,
+  DELETED_FIELDS,
+  DELETED_QUOTE_FIELDS,
+  EDITED_FIELDS,
+  STREAMED_FIELDS,
+} from './message_fields.js';
 import { applyChannelSummary, applyDetails, dropDetails } from './channels/records.js';
 import { raiseCleared } from './cleared.js';
 import { applyRestriction, isSameRestriction } from './restrictions.js';
@@ -77,30 +85,12 @@ export function newChat(id) {
  */
 export function asDeleted(message) {
   if (message.deleted) return message;
-  const {
-    body,
-    contentType,
-    attachments,
-    mentions,
-    mentionAll,
-    quote,
-    forwarded,
-    via,
-    editedMs,
-    unedited,
-    stream,
-    pieces,
-    reactions,
-    poll,
-    metadata,
-    patchedKeys,
-    encrypted,
-    unverifiedSender,
-    undecryptable,
-    ...rest
-  } = message;
+  const { encrypted, unverifiedSender, undecryptable, ...rest } = withoutFields(message, DELETED_FIELDS);
   return { ...rest, ...(rest.kind === 'renamed' && { off: true }), deleted: true };
 }
+
+/** @param {import('./index.js').Quote} quote @returns {import('./index.js').Quote} */
+export const asDeletedQuote = (quote) => ({ ...withoutFields(quote, DELETED_QUOTE_FIELDS), body: '', deleted: true });
 
 /**
  * Deletes a message for this user only.
@@ -108,26 +98,6 @@ export function asDeleted(message) {
  * @returns {StoredMessage}
  */
 export const asHidden = (message) => (message.hidden ? message : { ...asDeleted(message), hidden: true });
-
-/**
- * Replaces a message's metadata and its list of annotations, which belong together.
- * @param {StoredMessage} message
- * @param {Message} entry An entry of kind `edited`.
- * @returns {StoredMessage}
- */
-const withMetadataOf = ({ metadata, patchedKeys, ...message }, entry) => ({
-  ...message,
-  ...(entry.metadata && { metadata: entry.metadata }),
-  ...(entry.patchedKeys && { patchedKeys: entry.patchedKeys }),
-});
-
-/** @param {StoredMessage} message An open stream. @param {Message} entry The entry that ends it. */
-const asEnded = ({ pieces, ...message }, { body, stream, expiresMs }) => ({
-  ...message,
-  body,
-  stream,
-  ...(expiresMs && { expiresMs }),
-});
 
 /**
  * Applies an entry of kind `edited`, `deleted` or `reacted` to a message. Returns the same object if nothing changes.
@@ -147,23 +117,13 @@ export function changeMessage(message, entry, me) {
   if (entry.kind === 'edited') {
     // Only its author can change an encrypted message, whatever the server says.
     if (message.encrypted && !(entry.encrypted && entry.sender === message.sender)) return { ...message, asOf };
-    if (entry.endsStream && !message.encrypted) return { ...asEnded(withMetadataOf(message, entry), entry), asOf };
-    const { unedited, undecryptable, unverifiedSender, ...rest } = withMetadataOf(message, entry);
+    if (entry.endsStream && !message.encrypted) return { ...withFieldsOf(message, entry, STREAMED_FIELDS), asOf };
+    const { undecryptable, unverifiedSender, ...rest } = withFieldsOf(message, entry, EDITED_FIELDS);
     return {
-      ...rest,
+      // An encrypted edit repeats the whole content, so it replaces a message that was unreadable.
+      ...(undecryptable ? withFieldsOf(rest, entry, CIPHERTEXT_FIELDS) : rest),
       ...(entry.undecryptable && { undecryptable: entry.undecryptable }),
       ...(entry.unverifiedSender && { unverifiedSender: true }),
-      // An encrypted edit repeats the whole content, so it replaces a message that was unreadable.
-      ...(undecryptable && {
-        contentType: entry.contentType,
-        attachments: entry.attachments,
-        forwarded: entry.forwarded,
-      }),
-      ...(entry.unedited && { unedited: true }),
-      body: entry.body,
-      editedMs: entry.editedMs,
-      mentions: entry.mentions,
-      mentionAll: entry.mentionAll,
       asOf,
     };
   }
@@ -208,7 +168,8 @@ function changeQuote(reply, entry) {
   const { undecryptable, ...rest } = quote;
   const reason = entry.undecryptable && { undecryptable: entry.undecryptable };
   if (entry.endsStream && entry.expiresMs) rest.expiresMs = entry.expiresMs;
-  return { ...reply, quote: { ...rest, ...reason, deleted, body: deleted ? '' : quoteBody(entry.body ?? '') } };
+  if (deleted) return { ...reply, quote: asDeletedQuote(rest) };
+  return { ...reply, quote: { ...rest, ...reason, deleted, body: quoteBody(entry.body ?? '') } };
 }
 
 /**

@@ -1,5 +1,7 @@
 // Pure functions for a chat that the user has cleared up to a seq. `own.clearedSeq` is the bound that the server has
 // confirmed, and messages.js deletes everything up to it. A queued request only hides messages, because it can fail.
+import { onlyFields, withoutFields } from './fields.js';
+import { CIPHERTEXT_FIELDS, POSITION_FIELDS } from './message_fields.js';
 
 /**
  * @typedef {import('./internal.js').ChatRecord} ChatRecord
@@ -45,12 +47,11 @@ export function coverEnd(item, chat) {
  */
 export function withoutCleared(entry, clearedSeq = 0) {
   if (entry.seq <= clearedSeq) {
-    const { chat, seq, messageId, sender, tsMs, count, chatDeleted } = entry;
-    return { chat, seq, messageId, sender, tsMs, count, chatDeleted, kind: 'text', deleted: true, hidden: true };
+    return { ...onlyFields(entry, POSITION_FIELDS), kind: 'text', deleted: true, hidden: true };
   }
   const { encrypted, refSeq, quote } = entry;
   if (!encrypted) return entry;
-  if (refSeq && refSeq <= clearedSeq) return { ...entry, body: '', attachments: undefined, metadata: undefined };
+  if (refSeq && refSeq <= clearedSeq) return { ...withoutFields(entry, CIPHERTEXT_FIELDS), body: '' };
   return quote?.body && quote.seq <= clearedSeq ? { ...entry, quote: { ...quote, body: '' } } : entry;
 }
 

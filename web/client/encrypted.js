@@ -2,6 +2,8 @@
 // chats by a client without the option `encryption`. The rest is in encryption/.
 import { checkArguments, ENCRYPTION } from './arguments.js';
 import { ParleyError } from './errors.js';
+import { withoutFields } from './fields.js';
+import { CIPHERTEXT_FIELDS } from './message_fields.js';
 import { SEARCH_FILTERS } from './search_filters.js';
 
 /**
@@ -19,11 +21,8 @@ const CIPHERTEXT = /^[\w+/]{43}\.[\w+/]+$/;
 export const isCiphertext = ({ body = '', contentType }) => contentType === ENCRYPTED_TYPE || CIPHERTEXT.test(body);
 
 /** @param {Message} entry @param {Message['undecryptable']} [undecryptable] @returns {Message} */
-export const withoutCiphertext = (
-  { body, contentType, attachments, metadata, patchedKeys, forwarded, ...entry },
-  undecryptable,
-) => ({
-  ...entry,
+export const withoutCiphertext = (entry, undecryptable) => ({
+  ...withoutFields(entry, CIPHERTEXT_FIELDS),
   encrypted: true,
   ...(undecryptable && { undecryptable }),
 });

@@ -1,6 +1,6 @@
 // Disappearing messages. The server deletes each one at its `expiresMs`, but an offline device, a former member and a
 // subscriber who is not viewing the channel receive no entry for that. The device therefore keeps its own timer.
-import { asDeleted } from './chats.js';
+import { asDeleted, asDeletedQuote } from './chats.js';
 
 /** @typedef {import('./internal.js').StoredMessage} StoredMessage */
 
@@ -24,7 +24,7 @@ export const deadlineOf = (message) => Math.min(endOf(message), endOf(message?.q
 export function withoutExpired(message, now) {
   const { quote } = message;
   if (endOf(message) <= now) return asDeleted(message);
-  return quote && endOf(quote) <= now ? { ...message, quote: { ...quote, deleted: true, body: '' } } : message;
+  return quote && endOf(quote) <= now ? { ...message, quote: asDeletedQuote(quote) } : message;
 }
 
 /** One timer for the earliest deadline, on the server's clock. */

@@ -41,7 +41,7 @@ function after(message, { type, fields, atMs }) {
     ...kept,
     body: fields.body ?? message.body,
     ...metadataAfterEdit(message, fields.metadata),
-    unedited: false,
+    unedited: undefined,
     chat: message.chat,
     seq: 1,
     kind: KINDS[type],

@@ -6,7 +6,6 @@ import { readModels } from './sdk_models.mjs';
  * @typedef {{type: string, isRead: boolean, fields: string[]}} Row
  * @typedef {{doc: string, matches: (row: Row) => boolean, also?: string[]}} Rule `also` lists the types for which the
  *   server's table has no column.
- * @typedef {{name: string, doc: string, types: string[]}} Trait
  */
 
 /** @type {Record<string, Rule>} */
@@ -47,7 +46,7 @@ export function readRows() {
   });
 }
 
-/** @param {string[]} names Keys of RULES. @returns {Trait[]} */
+/** @param {string[]} names Keys of RULES. @returns {import('./set_formats.mjs').NamedSet[]} */
 export function readTraits(...names) {
   const rows = readRows();
   return names.map((name) => {
@@ -55,6 +54,6 @@ export function readTraits(...names) {
     const types = rows.filter((row) => also.includes(row.type) || matches(row)).map(({ type }) => type);
     const unknown = also.find((type) => !types.includes(type));
     if (unknown) throw new Error(`${name} lists ${unknown}, which is not a request type`);
-    return { name, doc, types: types.sort() };
+    return { name, doc, items: types.sort() };
   });
 }

@@ -7,7 +7,7 @@
 
 static void on_message(void *arg, const Client__Message *m)
 {
-    record(arg, "%llu%s ", (unsigned long long)m->seq, m->deleted && !m->body[0] ? "(deleted)" : "");
+    record(arg, "%llu%s ", (unsigned long long)m->seq, m->deleted && !m->body[0] && !m->metadata[0] ? "(deleted)" : "");
 }
 
 static void on_notice(void *arg, const Client__Message *m)
@@ -395,6 +395,7 @@ TEST_WITH(hidden_messages_are_reported_once_and_arrive_as_deleted, setup, client
     Client__Message edit = **entries(3, 3);
     edit.kind = CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED;
     edit.ref_seq = 2;
+    edit.metadata = "{\"secret\":1}";
     from_inbox(f, edit);
     hide(f, seqs, 2);
     assert_recorded(f, "hidden:" CHAT "/2 1 2(deleted) 3(deleted) hidden:" CHAT "/1 ");

@@ -3,7 +3,7 @@
 /** @typedef {import('../protocol.js').Message} Message */
 
 const CONTENT = { body: 'string', contentType: 'string', metadata: 'object' };
-const FORWARDED = { sender: 'string', senderName: 'string', senderAlias: 'boolean', tsMs: 'number' };
+const FORWARDED = { sender: 'string', senderName: 'string', senderAlias: 'boolean', via: 'string', tsMs: 'number' };
 const FILE = {
   ref: 'string',
   key: 'string',

@@ -1,4 +1,5 @@
 //! The forms of an entry in an encrypted chat: sealed, readable, or a placeholder.
+use super::fields::CIPHERTEXT_FIELDS;
 use super::payload;
 use crate::device::format::session_of;
 use crate::device::{Ciphertext, Decrypted};
@@ -30,10 +31,8 @@ pub fn ciphertext_of(entry: &Value) -> Option<Ciphertext> {
 
 /// Replaces all content, so that none of it can come from the server.
 pub fn with_content(entry: Value, content: Value) -> Value {
-    let removed =
-        json!({ "body": null, "content_type": null, "attachments": null, "metadata": null, "forwarded": null });
-    // The sender has written all of the decrypted metadata, so none of it is an annotation.
-    patch(patch(patch(entry, removed), content), json!({ "end_to_end": true, "patched_keys": null }))
+    let removed = CIPHERTEXT_FIELDS.iter().map(|&name| (name, Value::Null)).collect();
+    patch(patch(patch(entry, removed), content), json!({ "end_to_end": true }))
 }
 
 pub fn placeholder(entry: Value, reason: &str) -> Value {

@@ -1,5 +1,6 @@
 //! Converts between the entries and requests that the host knows, and their encrypted form.
 pub mod entry;
+mod fields;
 pub mod incoming;
 pub mod outgoing;
 mod payload;

@@ -30,6 +30,7 @@ const FORWARDED: &[Field] = &[
     ("sender", "sender", Kind::Text),
     ("sender_name", "senderName", Kind::Text),
     ("sender_alias", "senderAlias", Kind::Flag),
+    ("via", "via", Kind::Text),
     ("ts_ms", "tsMs", LARGE),
 ];
 const FILE: &[Field] = &[

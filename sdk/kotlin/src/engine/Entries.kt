@@ -8,18 +8,13 @@ import parley.*
 internal const val NEVER = 1L shl 53
 private const val QUOTE_BYTES = 200
 internal val MENTIONS = setOf("mentions", "mention_all")
-private val CONTENT = setOf("body", "attachments", "metadata", "patched_keys", "forwarded")
 private const val TRANSLATIONS = "parley.translations"
 
 /** The fields of a message that the encryption library sets. */
 internal val END_TO_END = setOf("end_to_end", "undecryptable", "unverified_sender")
 
 /** What an edit replaces in an encrypted message, because its ciphertext has all of the content. */
-internal val SEALED = CONTENT + "content_type" + "stream" + END_TO_END
-private val DETAILS = setOf("quote", "reactions", "pieces", "poll", "via")
-private val POSITION = setOf("chat", "seq", "message_id", "sender", "ts_ms", "count", "silent", "chat_deleted")
-private val EDITED = setOf("body", "edited_ms", "unedited", "mentions", "mention_all", "metadata", "patched_keys")
-private val STREAMED = setOf("body", "stream", "pieces", "expires_ms", "metadata", "patched_keys")
+internal val SEALED = CIPHERTEXT_FIELDS + "stream" + END_TO_END
 private val CHANGES = setOf(EntryKind.UNKNOWN, EntryKind.EDITED, EntryKind.DELETED, EntryKind.REACTED, EntryKind.PINNED)
 private val CIPHERTEXT = Regex("""[A-Za-z0-9+/]{43}\.[A-Za-z0-9+/]+""")
 private val VARIATION_SELECTOR = Regex("[\ufe0e\ufe0f]")
@@ -51,7 +46,7 @@ internal fun Message.metadataAfterEdit(given: Any?): Array<Field> = if (given !=
 
 internal fun Message.asDeleted(): Message {
     if (deleted) return this
-    val rest = Message(json - SEALED - EDITED - DETAILS).patch("deleted" to true)
+    val rest = Message(json - DELETED_FIELDS - END_TO_END).patch("deleted" to true)
     return if (kind == EntryKind.RENAMED) rest.patch("off" to true) else rest
 }
 
@@ -61,7 +56,7 @@ internal fun Message.asHidden() = if (hidden) this else asDeleted().patch("hidde
 /** Removes the content of the messages up to [clearedSeq]. A plaintext quote stays, because the server sends it. */
 internal fun Message.withoutCleared(clearedSeq: Long): Message = when {
     clearedSeq == 0L || hidden -> this
-    seq <= clearedSeq -> Message(json.filterKeys { it in POSITION }).patch("kind" to EntryKind.TEXT).asHidden()
+    seq <= clearedSeq -> Message(json.filterKeys { it in POSITION_FIELDS }).patch("kind" to EntryKind.TEXT).asHidden()
     endToEnd && (quote?.seq ?: NEVER) <= clearedSeq -> withQuote("body" to null, "undecryptable" to null)
     else -> this
 }
@@ -119,7 +114,7 @@ private fun Message.changed(entry: Message, me: String) = when {
 private fun Message.lacksTextOf(author: String) = off || (endToEnd && sender != author)
 
 private fun Message.edited(entry: Message): Message {
-    val keys = (if (entry.endsStream) STREAMED else EDITED) + if (endToEnd || entry.endToEnd) SEALED else emptySet()
+    val keys = (if (entry.endsStream) STREAMED_FIELDS else EDITED_FIELDS) + if (endToEnd || entry.endToEnd) SEALED else emptySet()
     return Message(json - keys + entry.json.filterKeys { it in keys })
 }
 
@@ -149,8 +144,9 @@ private fun Message.requoted(entry: Message): Message {
     }
 }
 
-private fun Message.withoutContent() = Message(json - CONTENT).patch("content_type" to ENCRYPTED_TYPE)
-private fun Message.withoutQuotedText() = withQuote("deleted" to true, "body" to null, "undecryptable" to null)
+private fun Message.withoutContent() = Message(json - CIPHERTEXT_FIELDS).patch("content_type" to ENCRYPTED_TYPE)
+private fun Message.withoutQuotedText() =
+    patch("quote" to quote?.json?.minus(DELETED_QUOTE_FIELDS)).withQuote("deleted" to true, "undecryptable" to null)
 private fun Message.withQuote(vararg fields: Field) = patch("quote" to quote?.json?.patch(*fields))
 private fun endOf(part: Json) = part.long("expires_ms").takeIf { it > 0 && !part.bool("deleted") } ?: NEVER
 

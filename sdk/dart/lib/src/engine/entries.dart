@@ -7,22 +7,18 @@ import '../encryption/types.dart';
 import '../model.dart';
 import '../models.g.dart';
 import '../views.dart';
+import 'message_fields.g.dart';
 
 /// The expiry time of a message without a timer.
 const never = 1 << 53;
 const _quoteBytes = 200;
-const _content = ['body', 'attachments', 'metadata', 'patched_keys', 'forwarded'];
 const _translations = 'parley.translations';
 
 /// The fields of a message that the encryption library sets.
 const endToEndFields = ['end_to_end', 'undecryptable', 'unverified_sender'];
 
 /// What an edit replaces in an encrypted message, because its ciphertext has all of the content.
-const sealedFields = [..._content, 'content_type', 'stream', ...endToEndFields];
-const _details = ['content_type', 'mentions', 'mention_all', 'quote', 'edited_ms', 'reactions', 'stream', 'pieces'];
-const _edited = ['body', 'edited_ms', 'unedited', 'mentions', 'mention_all', 'metadata', 'patched_keys'];
-const _streamed = ['body', 'stream', 'pieces', 'expires_ms', 'metadata', 'patched_keys'];
-const _position = ['chat', 'seq', 'message_id', 'sender', 'ts_ms', 'count', 'silent', 'chat_deleted'];
+const sealedFields = [...ciphertextFields, 'stream', ...endToEndFields];
 const _changes = {EntryKind.unknown, EntryKind.edited, EntryKind.deleted, EntryKind.reacted, EntryKind.pinned};
 final _ciphertext = RegExp(r'^[\w+/]{43}\.[\w+/]+$');
 final _variationSelector = RegExp('[\ufe0e\ufe0f]');
@@ -60,7 +56,7 @@ extension Entries on Message {
   Message asDeleted() {
     if (deleted) return this;
     return patch({
-      ..._removing([..._content, ..._details, ...endToEndFields, 'poll', 'unedited', 'via']),
+      ..._removing([...deletedFields, ...endToEndFields]),
       if (kind == EntryKind.renamed) 'off': true,
       'deleted': true,
     });
@@ -73,7 +69,7 @@ extension Entries on Message {
   Message withoutCleared(int clearedSeq) {
     if (clearedSeq == 0 || hidden) return this;
     if (seq <= clearedSeq) {
-      return Message(kind: EntryKind.text).patch({for (final key in _position) key: json[key]}).asHidden();
+      return Message(kind: EntryKind.text).patch({for (final key in positionFields) key: json[key]}).asHidden();
     }
     return endToEnd && (quote?.seq ?? never) <= clearedSeq ? _withQuote({'body': null, 'undecryptable': null}) : this;
   }
@@ -88,7 +84,7 @@ extension Entries on Message {
 
   Message asPlaceholder() => _withoutContent()._withQuote({'body': null});
 
-  Message _withoutContent() => patch({..._removing(_content), 'content_type': encryptedContentType});
+  Message _withoutContent() => patch({..._removing(ciphertextFields), 'content_type': encryptedContentType});
 
   Message withoutExpired(int nowMs) {
     if (deadline > nowMs) return this;
@@ -128,7 +124,7 @@ extension Entries on Message {
     if (entry.kind == EntryKind.reacted) return _reacted(entry, entry.sender == me);
     if (entry.kind != EntryKind.edited) return this;
     if (entry._lacksTextOf(sender)) return patch({'stale': true});
-    final keys = entry.endsStream ? _streamed : _edited;
+    final keys = entry.endsStream ? streamedFields : editedFields;
     return patch({
       for (final key in [...keys, if (endToEnd || entry.endToEnd) ...sealedFields]) key: entry.json[key],
     });
@@ -160,7 +156,7 @@ extension Entries on Message {
     });
   }
 
-  Message _withoutQuotedText() => _withQuote({'deleted': true, 'body': null, 'undecryptable': null});
+  Message _withoutQuotedText() => _withQuote({..._removing(deletedQuoteFields), 'deleted': true, 'undecryptable': null});
 
   Message _withQuote(Json fields) => quote == null
       ? this
@@ -169,7 +165,7 @@ extension Entries on Message {
         });
 }
 
-Json _removing(List<String> keys) => {for (final key in keys) key: null};
+Json _removing(Iterable<String> keys) => {for (final key in keys) key: null};
 
 int _endOf(Json? part) => switch (part) {
   {'deleted': true} => never,

@@ -96,7 +96,7 @@ Object _message(Message it) => [
   [it.chat, it.seq, BigInt.parse(it.messageId), it.tsMs, it.sender, it.senderName, it.clientMsgId, it.count, it.asOf],
   [it.users, it.name, it.thread, it.replies, it.editedMs, it.deleted, it.hidden, it.expiresMs, it.pieces, _content(it)],
   [it.threadOnly, it.deletedReplies, it.lastReplyMs, it.via, it.keepUnread, it.patchedKeys, it.unedited],
-  if (it.quote case final quote?) [quote.seq, quote.sender, quote.senderName, quote.body, quote.deleted],
+  if (it.quote case final quote?) [quote.seq, quote.sender, quote.senderName, quote.body, quote.deleted, quote.via],
   for (final one in it.reactions) [one.reaction, one.count, one.mine],
 ];
 

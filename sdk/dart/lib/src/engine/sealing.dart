@@ -8,6 +8,7 @@ import 'cache.dart';
 import 'context.dart';
 import 'entries.dart';
 import 'history.dart';
+import 'message_fields.g.dart';
 import 'outbox_item.dart';
 import 'overlay.dart';
 import 'requests.dart';
@@ -226,9 +227,5 @@ final class Sealing {
 
 String _excerptOf(Message message) => String.fromCharCodes(message.body.runes.take(_reportMax));
 
-Forwarded _originOf(Message message) => Forwarded(
-  sender: message.sender,
-  senderName: message.senderName,
-  senderAlias: message.senderAlias,
-  tsMs: message.tsMs,
-);
+Forwarded _originOf(Message message) =>
+    Forwarded.fromJson(writeFields({for (final key in originFields) key: message.json[key]}));

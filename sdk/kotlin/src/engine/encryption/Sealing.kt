@@ -136,7 +136,7 @@ internal class Sealing(
     /** The copy is stored, because a retry must have the same files. */
     private fun copy(chat: String, message: Message, isEncrypted: Boolean) {
         val (external, uploaded) = message.attachments.partition { it.isExternal }
-        val origin = message.forwarded ?: with(message) { Forwarded(sender, senderName, tsMs, senderAlias) }
+        val origin = message.forwarded ?: Forwarded(message.json.filterKeys { it in ORIGIN_FIELDS })
         fun copied(files: List<StoredFile>) {
             if (isStopped) return files.forEach { context.act(Action.DeleteFile(it.id)) }
             item.files = files

@@ -5,16 +5,10 @@ let never = 1 << 53
 private let quoteBytes = 200
 private let encryptedType = "application/vnd.parley.encrypted"
 private let translations = "parley.translations"
-private let content: Fields = ["body": nil, "attachments": nil, "metadata": nil, "patched_keys": nil, "forwarded": nil]
 private let endToEndFlags: Fields = ["end_to_end": nil, "undecryptable": nil, "unverified_sender": nil]
 
 /// What an encrypted edit replaces besides `body` and `metadata`.
-let endToEndKeys = ["content_type", "attachments", "forwarded", "stream"] + endToEndFlags.map { $0.key }
-private let details: Fields = [
-  "content_type": nil, "mentions": nil, "mention_all": nil, "quote": nil, "edited_ms": nil, "reactions": nil,
-  "stream": nil, "pieces": nil, "poll": nil, "unedited": nil, "via": nil,
-]
-private let positionKeys = ["chat", "seq", "message_id", "sender", "ts_ms", "count", "silent", "chat_deleted"]
+let endToEndKeys = ciphertextFields.subtracting(editedFields).sorted() + ["stream"] + endToEndFlags.map { $0.key }
 private let ciphertextAlphabet = Set("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+/".utf8)
 
 extension Message {
@@ -61,7 +55,7 @@ extension Message {
     if clearedSeq == 0 || hidden { return self }
     if seq <= clearedSeq {
       var position: JSONObject = ["kind": "text"]
-      for key in positionKeys { position[key] = json[key] }
+      for key in positionFields { position[key] = json[key] }
       return Message(json: position).asHidden()
     }
     guard endToEnd, let quote, quote.seq <= clearedSeq else { return self }
@@ -71,7 +65,8 @@ extension Message {
   /// An edit can encrypt an older plaintext message. Edits and quotes have no content type, so only their form tells.
   func withoutCiphertext(isChatEncrypted: Bool) -> Message {
     guard encrypted || isChatEncrypted, !endToEnd else { return self }
-    let message = encrypted || isCiphertext(body) ? patched(content).patched(["content_type": encryptedType]) : self
+    let hidesBody = encrypted || isCiphertext(body)
+    let message = hidesBody ? without(ciphertextFields).patched(["content_type": encryptedType]) : self
     return encrypted || isCiphertext(quote?.body ?? "") ? message.withQuote(["body": nil]) : message
   }
 
@@ -84,7 +79,9 @@ extension Message {
       ? entry : entry.patched(["attachments": attachments.map { $0.patched(["key": nil]) }])
   }
 
-  func withoutQuotedText() -> Message { withQuote(["deleted": true, "body": nil, "undecryptable": nil]) }
+  func withoutQuotedText() -> Message {
+    patched(["quote": quote?.without(deletedQuoteFields)]).withQuote(["deleted": true, "undecryptable": nil])
+  }
 
   func withoutExpired(at ms: Int) -> Message {
     if deadline > ms { return self }
@@ -114,7 +111,7 @@ extension Message {
   private func asDeleted() -> Message {
     if deleted { return self }
     let marks: Fields = ["off": kind == .renamed ? true : nil, "deleted": true]
-    return patched(content).patched(details).patched(endToEndFlags).patched(marks)
+    return without(deletedFields).patched(endToEndFlags).patched(marks)
   }
 
   private func changed(by entry: Message, me: String) -> Message? {
@@ -124,10 +121,9 @@ extension Message {
     if entry.kind == .reacted { return reacted(by: entry, isMine: entry.sender == me) }
     guard entry.kind == .edited else { return nil }
     if entry.off || (entry.endToEnd && entry.sender != sender) { return patched(["stale": true]) }
-    var keys = ["body", "metadata", "patched_keys"]
-    keys +=
-      entry.endsStream ? ["stream", "pieces", "expires_ms"] : ["edited_ms", "unedited", "mentions", "mention_all"]
-    if endToEnd || entry.endToEnd { keys += endToEndKeys }  // encrypted content never mixes with that of the server
+    var keys = entry.endsStream ? streamedFields : editedFields
+    // Encrypted content never mixes with that of the server.
+    if endToEnd || entry.endToEnd { keys.formUnion(endToEndKeys) }
     return Message(json: keys.reduce(into: json) { $0[$1] = entry.json[$1] })
   }
 

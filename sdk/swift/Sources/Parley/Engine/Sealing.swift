@@ -108,9 +108,7 @@ final class Sealing {
     withReadable(place) { [self] source in
       if source.expiresMs > 0 { return fail(ParleyError(.denied, "a disappearing message cannot be forwarded")) }
       let external = source.attachments.filter { $0.isExternal }
-      let origin = Forwarded(
-        sender: source.sender, senderName: source.json.get("sender_name"), tsMs: source.tsMs,
-        senderAlias: source.json.get("sender_alias"))
+      let origin = Forwarded(json: originFields.reduce(into: JSONObject()) { $0[$1] = source.json[$1] })
       let content: Fields = [
         "forward": nil, "body": source.json["body"], "content_type": source.json["content_type"],
         "metadata": item.frame["metadata"] ?? source.json["metadata"], "attachments": external.isEmpty ? nil : external,

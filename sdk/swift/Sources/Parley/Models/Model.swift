@@ -26,6 +26,7 @@ extension ParleyModel {
   public func hash(into hasher: inout Hasher) { hasher.combine(json) }
 
   func patched(_ fields: Fields) -> Self { Self(json: json.patched(fields)) }
+  func without(_ keys: Set<String>) -> Self { Self(json: keys.reduce(into: json) { $0[$1] = nil }) }
 }
 
 /// A request with a typed response. Pass it to `enqueue` or `request` of ``ParleyClient``.
