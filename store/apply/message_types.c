@@ -36,6 +36,7 @@
 #include "store/apply/key_requests.h"
 #include "store/apply/last_backup.h"
 #include "store/apply/notice_fields.h"
+#include "store/apply/notice_types.h"
 #include "store/apply/ownership.h"
 #include "store/apply/predict/predict_account.h"
 #include "store/apply/predict/predict_chat.h"
@@ -180,6 +181,17 @@ static uint32_t append_level(const Mesh__Msg *msg)
         level = mesh_max(level, store_notice_fields_level(entry->marks[i]));
     }
     return (uint32_t)level;
+}
+
+static void predict_append(store_prediction *p, const Mesh__Msg *msg)
+{
+    const Mesh__Entry *entry = msg->append->entry;
+    for (size_t i = 0; i < entry->n_marks; i++) {
+        store_notice_type_predict(p, entry->marks[i]);
+    }
+    if (entry->n_marks == 0) {
+        store_predict_user_append(p, msg);
+    }
 }
 
 static bool needs_v1_1(const Mesh__Send *send)
@@ -398,7 +410,7 @@ static const store_message_type types[] = {
      * so it does not set `keyed` (the slot ownership check). Its handler checks the slot of each recipient. */
     [MESH__MSG__BODY_APPEND] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_append, .validate = store_validate_append,
-        .body_level = append_level, .purpose = store_purpose_append, .predict = store_predict_user_append,
+        .body_level = append_level, .purpose = store_purpose_append, .predict = predict_append,
         .reaches_users = true },
     [MESH__MSG__BODY_ATTACH] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_attach, .keyed = true, .validate = store_validate_attach,

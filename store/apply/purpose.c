@@ -3,7 +3,7 @@
 
 #include "mesh/msg/keys_request.h"
 #include "mesh/wire/wire.h"
-#include "store/apply/notice_fields.h"
+#include "store/apply/notice_types.h"
 
 static store_purpose removal_if(bool removes)
 {
@@ -34,7 +34,7 @@ store_purpose store_purpose_append(const Mesh__Msg *msg)
     bool removes = e->kind == MESH__ENTRY_KIND__ENTRY_DELETED || e->kind == MESH__ENTRY_KIND__ENTRY_REMOVED ||
                    e->kind == MESH__ENTRY_KIND__ENTRY_LEFT || e->n_erased_users > 0 || e->expired_seq != 0;
     for (size_t i = 0; i < e->n_marks; i++) {
-        removes = removes || store_notice_fields_remove(e->marks[i]);
+        removes = removes || store_notice_type_removes(e->marks[i]);
     }
     return removes ? STORE_PURPOSE_REMOVAL : STORE_PURPOSE_DELIVERY;
 }

@@ -1,5 +1,6 @@
 /* Validates the fields of node messages: IDs, tenants and the sizes of strings and lists. Runs on every message from a
- * router, and again on every message in the log. Messages to a user are validated in validate_user.c. */
+ * router, and again on every message in the log. Messages to a user are validated in validate_user.c, and notices in
+ * notice_types.c. */
 #include "store/apply/validate.h"
 
 #include <string.h>
@@ -10,7 +11,7 @@
 #include "mesh/msg/invite.h"
 #include "mesh/msg/keys_request.h"
 #include "store/apply/channel/notices.h"
-#include "store/apply/common/announcement_list.h"
+#include "store/apply/notice_types.h"
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/validate_fields.h"
@@ -165,115 +166,13 @@ static bool check_entry(const Mesh__Entry *m)
            attachments(m->attachments, m->n_attachments) && users_of(m->users, m->n_users, m->chat);
 }
 
-static bool check_claim(const Mesh__Marks *m, const char *to)
-{
-    return m->user[0] == '\0' && m->sweep == NULL && strcmp(m->to, to) == 0 && mesh_qid_valid(to) &&
-           (m->claim->user[0] == '\0' || mesh_qid_valid(m->claim->user)) && mesh_id_valid(m->claim->device);
-}
-
-/* Validates a notice that shards exchange while they erase a user. A notice to a chat names that user in `user`. A
- * notice to a user leaves `user` empty, and may name a chat. */
-static bool check_erasing(const Mesh__Marks *m, const char *to)
-{
-    return strcmp(m->to, to) == 0 && mesh_qid_valid(to) && m->sweep == NULL &&
-           (m->erasing->by[0] == '\0' || mesh_qid_valid(m->erasing->by)) &&
-           short_string(m->erasing->after, MESH_ID_MAX) && (m->user[0] == '\0' || mesh_qid_valid(m->user)) &&
-           (m->chat[0] == '\0' || mesh_qid_chat_valid(m->chat));
-}
-
-/* The notice goes to a chat if it has `erasing`, and otherwise to the banned user. */
-static bool check_cleanup(const Mesh__Marks *m, const char *to)
-{
-    return strcmp(m->to, to) == 0 && mesh_qid_valid(to) && mesh_qid_valid(m->cleanup->by) &&
-           short_string(m->cleanup->after, MESH_QID_MAX) &&
-           (m->erasing == NULL || (m->user[0] != '\0' && m->erasing->by[0] != '\0' && check_erasing(m, to)));
-}
-
-static bool check_channel_notice(const Mesh__Marks *m, const char *to)
-{
-    return mesh_qid_valid(to) && strcmp(m->to, to) == 0 && mesh_qid_chat_valid(m->chat) &&
-           (m->channel_notice->adder_chat[0] == '\0' || mesh_qid_chat_valid(m->channel_notice->adder_chat)) &&
-           store_announcement_list_valid(m->announcements) && m->channel_notice->roster_version > 0 &&
-           short_string(m->channel_notice->name, NAME_MAX_BYTES);
-}
-
-static bool check_thread_request(const Mesh__Marks *m, const char *to)
-{
-    return user_and_chat(to, m->user, m->to) && m->thread_request->thread != 0 &&
-           m->thread_request->op != MESH__THREAD_OP__THREAD_FOLLOW && m->thread_state == NULL &&
-           m->channel_notice == NULL && m->purge_step == 0 && m->keys_drop.len == 0;
-}
-
-static bool check_undelivered(const Mesh__Marks *m, const char *to)
-{
-    return m->user[0] != '\0' ? user_and_chat(to, m->user, m->to) : user_and_chat(m->chat, m->to, m->chat);
-}
-
-/* Validates an update between shards (a notice) that is addressed to `to`. A notice to a chat must name the user who
- * sent it. A notice to a user must name a chat or another user, unless it only starts the next batch of a scan over the
- * user's chats (`sweep`). */
-static bool check_notice(const Mesh__Marks *m, const char *to)
-{
-    /* These fields can become part of a row key, so check their length even for notice types that do not normally use
-     * them. */
-    if (!short_string(m->chat, MESH_QID_MAX) || !short_string(m->person, MESH_QID_MAX) ||
-        !short_string(m->author, MESH_QID_MAX)) {
-        return false;
-    }
-    if (m->undelivered_seq != 0 && !check_undelivered(m, to)) {
-        return false;
-    }
-    if (m->cleanup != NULL && !check_cleanup(m, to)) {
-        return false;
-    }
-    if (m->forward != NULL) {
-        return m->forward->seq != 0 && strcmp(m->to, to) == 0 && user_and_chat(m->chat, to, m->chat);
-    }
-    if (m->succession || m->former_step != NULL) {
-        return strcmp(m->to, to) == 0 && mesh_qid_chat_valid(to) &&
-               (m->former_step == NULL || short_string(m->former_step->after, MESH_QID_MAX));
-    }
-    if (m->converted_ms != 0) {
-        return strcmp(m->to, to) == 0 && user_and_chat(m->chat, to, m->chat);
-    }
-    if (m->thread_request != NULL) {
-        return check_thread_request(m, to);
-    }
-    if (m->thread_state != NULL && (strcmp(m->to, to) != 0 || !user_and_chat(m->chat, to, m->chat))) {
-        return false;
-    }
-    if (m->channel_notice != NULL) {
-        return check_channel_notice(m, to);
-    }
-    if (m->purge_step > 0) {
-        return strcmp(m->to, to) == 0 && mesh_qid_chat_valid(to) && m->purge_at.len > 0 &&
-               m->purge_at.len <= STORE_KEY_MAX;
-    }
-    if (m->keys_drop.len > 0) {
-        return strcmp(m->to, to) == 0 && mesh_qid_valid(to) && m->keys_drop.len <= STORE_KEY_MAX;
-    }
-    if (m->claim != NULL) {
-        return check_claim(m, to);
-    }
-    if (m->erasing != NULL) {
-        return check_erasing(m, to);
-    }
-    bool of_user = m->user[0] != '\0' && mesh_qid_valid(m->user) && m->sweep == NULL;
-    bool of_chat = m->user[0] == '\0' && m->sweep == NULL && mesh_qid_valid(m->person[0] ? m->person : m->chat);
-    bool rest =
-        m->user[0] == '\0' && m->sweep != NULL && (m->sweep->after[0] == '\0' || mesh_qid_valid(m->sweep->after));
-    bool is_report = m->cleanup != NULL && m->user[0] == '\0' && m->sweep == NULL;
-    return (of_user || of_chat || rest || is_report) && short_string(m->name, NAME_MAX_BYTES) &&
-           strcmp(m->to, to) == 0 && mesh_qid_valid(to);
-}
-
 static bool check_notices(const Mesh__Append *m)
 {
-    size_t i = 0;
-    while (i < m->n_users && i < m->entry->n_marks && check_notice(m->entry->marks[i], m->users[i]->user)) {
-        i++;
+    bool valid = m->n_users == m->entry->n_marks;
+    for (size_t i = 0; valid && i < m->n_users; i++) {
+        valid = store_notice_type_check(m->entry->marks[i], m->users[i]->user);
     }
-    return m->n_users == m->entry->n_marks && i == m->n_users;
+    return valid;
 }
 
 static bool check_position(const Mesh__Recipient *to, const Mesh__Entry *entry)

@@ -32,8 +32,7 @@ static void queue_step(store_fsm *fsm, const store_chat *chat, mesh_slice at)
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.to = chat->id;
     marks.purge_step = chat->purge_steps + 1;
-    marks.purge_at = (ProtobufCBinaryData){ at.size, mesh_arena_alloc(fsm->arena, at.size) };
-    memcpy(marks.purge_at.data, at.data, at.size);
+    marks.purge_at = (ProtobufCBinaryData){ at.size, (uint8_t *)(uintptr_t)at.data };
     store_chain_queue(fsm, &marks);
 }
 

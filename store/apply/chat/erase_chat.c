@@ -24,6 +24,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/notice/notice.h"
+#include "store/apply/notice/notice_kind.h"
 #include "store/apply/search/block_users.h"
 #include "store/apply/search/search_index.h"
 #include "store/apply/user/bans/ban_cleanup.h"
@@ -84,10 +85,6 @@ static bool is_start(const Mesh__Marks *marks)
 
 void store_erase_chat_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
 {
-    if (marks->user[0] == '\0') {
-        store_erase_user_apply_notice(fsm, marks);
-        return;
-    }
     store_chain_state state = is_start(marks) ? store_chain_begin(fsm, start_of(marks)) : STORE_CHAIN_NEW;
     if (state == STORE_CHAIN_FINISHED) {
         report_done(fsm, marks);
@@ -103,8 +100,8 @@ void store_erase_chat_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
 
 void store_erase_chat_postpone(store_fsm *fsm, const Mesh__Marks *marks)
 {
-    if (marks->erasing != NULL && marks->user[0] != '\0' && marks->erasing->forwards == NULL && is_awaited(marks) &&
-        !store_notice_budget_spent(fsm)) {
+    if (store_notice_kind_of(marks) == STORE_NOTICE_ERASE_CHAT && marks->erasing->forwards == NULL &&
+        is_awaited(marks) && !store_notice_budget_spent(fsm)) {
         Mesh__Erasing state = *marks->erasing;
         state.postponed = true;
         report(fsm, marks, &state);

@@ -4,8 +4,7 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Applies an internal message that is part of erasing a user. If it asks to delete the user's content from a chat, the
- * deletion is deferred until store_erase_chat_settle. */
+/* Applies a notice that asks to delete a user's content from a chat. The work waits for store_erase_chat_settle. */
 void store_erase_chat_apply_notice(store_fsm *fsm, const Mesh__Marks *marks);
 /* Call instead for any notice that is skipped because of a bad row (Recipient.skipped). If the user's shard waits for
  * this chat, tells it to continue with the others. The notice itself is repeated until the row is repaired. */

@@ -46,8 +46,8 @@
  *
  * ---- adding a chain ----
  *
- * 1. Add the step's fields to `Marks`, and handle them in `check_notice`, store_notice_enqueue (which copies them) and
- *    store_notice_dispatch. Each field needs a row in store/apply/notice_fields.c.
+ * 1. Add the step's fields to `Marks` and to store/apply/notice_fields.c, and its kind to
+ *    store/apply/notice/notice_kind.h and store/apply/notice_types.c.
  * 2. Queue every step with store_chain_queue, including the first. Queue at most one successor per step.
  * 3. If another user or chat starts the chain, use store_chain_begin and store_chain_finish. A report can arrive twice
  *    too, so it must not queue a step unless it changes the origin's rows.

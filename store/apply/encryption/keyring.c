@@ -135,8 +135,7 @@ static void schedule_step(const store_keyring *ring, mesh_slice from)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.to = ring->user;
-    marks.keys_drop.len = from.size;
-    marks.keys_drop.data = memcpy(mesh_arena_alloc_uninit(ring->arena, from.size), from.data, from.size);
+    marks.keys_drop = (ProtobufCBinaryData){ from.size, (uint8_t *)(uintptr_t)from.data };
     store_chain_queue(ring->fsm, &marks);
 }
 

@@ -1,6 +1,5 @@
 /* Notices: one-way updates between a chat and a user, which may be stored on different shards. A notice is a
- * Mesh__Marks. It can carry delivery and read receipts (store/apply/chat/receipts_chat.h), a block, a new display name,
- * the new owner of a push token, or one step of erasing a user.
+ * Mesh__Marks, and has one of the kinds in notice_kind.h.
  *
  * A notice for a recipient on this shard is applied immediately. Any other notice goes through the outbox to the Raft
  * log of the recipient's shard. A duplicate or late notice has no effect, because notices carry numbers that only
@@ -37,7 +36,7 @@ void store_notice_count_row(store_fsm *fsm, size_t bytes);
 /* Sends a notice to marks->to: applies it now if the recipient is on this shard, and otherwise queues a copy. Under
  * Msg.notices_via_outbox, every recipient counts as one on another shard. */
 void store_notice_send(store_fsm *fsm, const Mesh__Marks *marks);
-/* Queues a copy of the notice until the end of the log entry, even if the recipient is on this shard. */
+/* Queues a deep copy of the notice until the end of the log entry, even if the recipient is on this shard. */
 void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks);
 
 #endif

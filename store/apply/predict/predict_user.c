@@ -5,7 +5,6 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/notice/notice.h"
-#include "store/apply/predict/predict_chat.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox/copy_merge.h"
@@ -14,7 +13,6 @@
 #include "store/apply/user/state/state_feed.h"
 #include "store/apply/user/unread/pending_chats.h"
 #include "store/apply/user/unread/totals.h"
-#include "store/apply/webhooks/webhook_queue.h"
 
 /* Returns the user with the devices loaded, or NULL. */
 store_user *store_predict_user_devices(store_prediction *p, const char *id)
@@ -193,8 +191,7 @@ static bool pending_step(store_prediction *p, const store_user *user, const Mesh
     return is_indexed;
 }
 
-/* One step of store_receipts_scan. */
-static void sweep_step(store_prediction *p, const store_user *user, const Mesh__Sweep *sweep)
+void store_predict_user_sweep(store_prediction *p, const store_user *user, const Mesh__Sweep *sweep)
 {
     if (sweep->read && store_pending_chats_apply_to(p->fsm, user) && pending_step(p, user, sweep)) {
         return;
@@ -242,7 +239,7 @@ static void delivered(store_prediction *p, const store_user *user, uint64_t upto
         return;
     }
     if (is_resync || sweep.upto - sweep.from > STORE_RECEIPTS_INBOX) {
-        sweep_step(p, user, &sweep);
+        store_predict_user_sweep(p, user, &sweep);
         return;
     }
     uint64_t seq;
@@ -305,109 +302,16 @@ void store_predict_user_state_set(store_prediction *p, const Mesh__Msg *msg)
     if (user != NULL && set->op == MESH__STATE_OP__STATE_READ_ALL) {
         Mesh__Sweep sweep = MESH__SWEEP__INIT;
         sweep.read = true;
-        sweep_step(p, user, &sweep);
+        store_predict_user_sweep(p, user, &sweep);
     }
 }
 
-/* ---- entries and notices from other shards ---- */
-
-static void followed_thread(store_prediction *p, const store_user *user, const char *chat, uint64_t thread)
-{
-    store_key key;
-    store_key_followed(&key, user->slot, user->id, chat, thread);
-    store_prediction_row(p, &key);
-    store_key_thread_floor(&key, user->slot, user->id, chat);
-    store_prediction_row(p, &key);
-    store_key_thread_count(&key, user->slot, user->id);
-    store_prediction_row(p, &key);
-}
-
-static void notice_for_user(store_prediction *p, const Mesh__Marks *marks)
-{
-    const store_user *user = store_prediction_user(p, marks->to);
-    if (marks->seen) {
-        store_predict_member_reader(p, marks->to, marks->chat);
-    } else {
-        store_predict_member_state(p, marks->to, marks->chat);
-    }
-    if (user != NULL && marks->sweep != NULL) {
-        sweep_step(p, user, marks->sweep);
-    }
-    if (user != NULL && marks->thread_state != NULL && store_prediction_fits(marks->chat)) {
-        followed_thread(p, user, marks->chat, marks->thread_state->thread);
-    }
-}
-
-static void notice_for_chat(store_prediction *p, const Mesh__Marks *marks)
-{
-    const store_chat *chat = store_prediction_chat(p, marks->to);
-    if (chat == NULL) {
-        return;
-    }
-    if (marks->thread_request != NULL) {
-        store_predict_chat_followers(p, chat, marks->thread_request->thread, marks->user);
-    }
-    if (marks->delivered_seq != 0) {
-        store_predict_member_receipt(p, chat->id, marks->user, marks->delivered_seq, false);
-    }
-    if (marks->read_seq != 0) {
-        store_predict_member_receipt(p, chat->id, marks->user, marks->read_seq, true);
-    }
-}
-
-/* The question whether the recipient of an overdue message is banned, or its response. */
-static void undelivered(store_prediction *p, const Mesh__Marks *marks)
-{
-    const store_webhook *hook = store_webhook_queue_undelivered(p->fsm);
-    mesh_slot slot;
-    store_key key;
-    if (!store_prediction_owns(p, marks->to, &slot)) {
-        return;
-    }
-    if (marks->user[0] == '\0') {
-        store_key_user_ban(&key, slot, marks->to);
-        store_prediction_row(p, &key);
-        const store_user *user = marks->author[0] != '\0' ? store_prediction_user(p, marks->to) : NULL;
-        if (user != NULL) {
-            store_predict_member_block(p, user);
-        }
-    } else if (hook != NULL && store_prediction_fits(marks->user)) {
-        store_prediction_chat(p, marks->to);
-        store_key_webhook_update(&key, slot, marks->to, hook->name, STORE_WEBHOOK_QUEUE_REPORTED, marks->user, 0);
-        store_prediction_row(p, &key);
-    }
-}
-
-static void chain_step(store_prediction *p, const Mesh__Marks *marks)
-{
-    mesh_slot slot;
-    store_key key;
-    if (marks->step_id != 0 && store_prediction_owns(p, marks->to, &slot)) {
-        store_key_chain_step(&key, slot, marks->to, marks->step_id);
-        store_prediction_row(p, &key);
-    }
-}
+/* ---- entries from other shards ---- */
 
 void store_predict_user_append(store_prediction *p, const Mesh__Msg *msg)
 {
     const Mesh__Entry *entry = msg->append->entry;
-    for (size_t i = 0; i < entry->n_marks; i++) {
-        const Mesh__Marks *marks = entry->marks[i];
-        p->author = marks->author;
-        chain_step(p, marks);
-        if (marks->undelivered_seq != 0) {
-            undelivered(p, marks);
-        } else if (marks->forward != NULL) {
-            store_predict_member_forward(p, marks->to, marks->chat);
-        } else if (marks->former_step != NULL) {
-            store_predict_member_former(p, marks->to, marks->former_step->after);
-        } else if (marks->user[0] != '\0' || marks->succession) {
-            notice_for_chat(p, marks);
-        } else if (marks->chat[0] != '\0' || marks->sweep != NULL) {
-            notice_for_user(p, marks);
-        }
-    }
-    if (entry->n_marks > 0 || !store_prediction_fits(entry->chat)) {
+    if (!store_prediction_fits(entry->chat)) {
         return;
     }
     p->author = entry->sender;

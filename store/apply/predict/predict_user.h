@@ -8,10 +8,12 @@
 store_predictor store_predict_user_attach;
 store_predictor store_predict_user_ack;
 store_predictor store_predict_user_inbox;
-store_predictor store_predict_user_append; /* an entry or notices from another shard */
+store_predictor store_predict_user_append; /* an entry from another shard */
 store_predictor store_predict_user_state_set;
 
 /* Like store_prediction_user, and also loads the user's devices. */
 store_user *store_predict_user_devices(store_prediction *p, const char *id);
+/* One step of store_receipts_scan. */
+void store_predict_user_sweep(store_prediction *p, const store_user *user, const Mesh__Sweep *sweep);
 
 #endif

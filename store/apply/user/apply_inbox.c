@@ -11,6 +11,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/notice/notice.h"
+#include "store/apply/notice/notice_kind.h"
 #include "store/apply/retention/retention_clock.h"
 #include "store/apply/retention/retention_rules.h"
 #include "store/apply/user/blocks.h"
@@ -475,16 +476,17 @@ static void apply_notices(store_fsm *fsm, const Mesh__Append *append, uint64_t e
             fsm->postpone_notice(fsm, marks);
             continue;
         }
-        bool for_inbox = marks->channel_notice != NULL || marks->thread_state != NULL;
+        const store_notice_kind kind = store_notice_kind_of(marks);
+        bool for_inbox = kind == STORE_NOTICE_CHANNEL || kind == STORE_NOTICE_THREAD;
         bool fenced = for_inbox && fsm->fences[slot] > epoch;
         bool takes = store_fsm_owns(fsm, slot) && !fenced && !store_notice_budget_spent(fsm) &&
                      !store_blocks_leave_is_early(fsm, marks);
         result->era = fsm->eras[slot];
         result->state = takes ? MESH__APPEND_STATE__APPEND_DUP : MESH__APPEND_STATE__APPEND_REFUSED;
-        if (takes && marks->channel_notice != NULL) {
+        if (takes && kind == STORE_NOTICE_CHANNEL) {
             result->inbox_seq = append_channel_notice(fsm, marks);
         }
-        if (takes && marks->thread_state != NULL) {
+        if (takes && marks->thread_state != NULL) { /* a channel notice can have it too */
             append_thread_notice(fsm, marks, result);
         }
         if (takes && !for_inbox) {

@@ -13,6 +13,7 @@
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/notice/notice.h"
+#include "store/apply/notice/notice_kind.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/bans/user_ban.h"
 #include "store/apply/user/deleted_mark.h"
@@ -356,16 +357,24 @@ store_keyring_caller store_blocks_classify(store_fsm *fsm, store_user *user, con
 
 bool store_blocks_leave_is_early(store_fsm *fsm, const Mesh__Marks *marks)
 {
+    if (store_notice_kind_of(marks) != STORE_NOTICE_LEFT) {
+        return false;
+    }
+    const mesh_slot slot = mesh_id_slot(fsm->hash_key, marks->to);
     uint64_t last = 0, ignored;
-    mesh_err err = marks->left_seq == 0 ? MESH_OK
-                                        : store_entry_position(fsm, fsm->arena, mesh_id_slot(fsm->hash_key, marks->to),
-                                                               marks->to, marks->chat, &last, &ignored);
-    fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
+    if (store_entry_position(fsm, fsm->arena, slot, marks->to, marks->chat, &last, &ignored) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+    }
     return last < marks->left_seq;
 }
 
-void store_blocks_apply_leave(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
+void store_blocks_apply_leave(store_fsm *fsm, const Mesh__Marks *marks)
 {
+    store_user *user;
+    if (store_users_get(fsm->users, marks->to, &user) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return;
+    }
     Store__UserChatRow row;
     store_key key;
     if (find_chat(fsm, user, marks->chat, &key, &row) == MESH_OK && row.last_seq <= marks->left_seq) {
@@ -377,8 +386,13 @@ void store_blocks_apply_leave(store_fsm *fsm, store_user *user, const Mesh__Mark
     }
 }
 
-void store_blocks_apply_post(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
+void store_blocks_apply_post(store_fsm *fsm, const Mesh__Marks *marks)
 {
+    store_user *user;
+    if (store_users_get(fsm->users, marks->to, &user) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return;
+    }
     Store__UserChatRow row;
     store_key key;
     if (find_chat(fsm, user, marks->chat, &key, &row) == MESH_OK && row.request == marks->request) {

@@ -51,9 +51,9 @@ bool store_blocks_leave_is_early(store_fsm *fsm, const Mesh__Marks *marks);
 /* Sends the user's display name, if there is one, to the chat's shard. */
 void store_blocks_send_name(store_fsm *fsm, const store_user *user, const char *chat);
 /* Applies a notice that the user has left a direct chat. */
-void store_blocks_apply_leave(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
+void store_blocks_apply_leave(store_fsm *fsm, const Mesh__Marks *marks);
 /* Applies a channel's notice that a post by the subscriber has accepted the message request marks->request. */
-void store_blocks_apply_post(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
+void store_blocks_apply_post(store_fsm *fsm, const Mesh__Marks *marks);
 /* Blocks or unblocks `person`. Returns FAULT_INVALID if the user has already blocked STORE_USER_BLOCKS_MAX other users,
  * including those who were later unblocked. */
 mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on);

@@ -192,6 +192,16 @@ void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sw
     }
 }
 
+void store_receipts_scan_step(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    store_user *user;
+    if (store_users_get(fsm->users, marks->to, &user) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return;
+    }
+    store_receipts_scan(fsm, user, marks->sweep);
+}
+
 /* ---- a device that loads the chat list ---- */
 
 bool store_receipts_scan_reads_inbox(const store_fsm *fsm, const store_user *user, uint64_t from)

@@ -278,24 +278,8 @@ static void apply_missed(store_fsm *fsm, const Mesh__Marks *marks, store_state_i
 void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
 {
     store_user *user;
-    if (marks->person[0] != '\0') {
-        store_presence_apply_block(fsm, marks);
-        return;
-    }
     if (store_users_get(fsm->users, marks->to, &user) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
-        return;
-    }
-    if (marks->sweep != NULL) {
-        store_receipts_scan(fsm, user, marks->sweep);
-        return;
-    }
-    if (marks->left_seq != 0) {
-        store_blocks_apply_leave(fsm, user, marks);
-        return;
-    }
-    if (marks->request != 0) {
-        store_blocks_apply_post(fsm, user, marks);
         return;
     }
     if (marks->read_seq > 0 || marks->others_read_seq > 0) {

@@ -5,7 +5,7 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Applies an update from a shard, such as a receipt or a block, that is addressed to a user on this shard. */
+/* Applies a STORE_NOTICE_USER_UPDATE, such as a read position or the receipts of other members. */
 void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Sends delivery receipts for the inbox entries after `from` up to `upto`, which a device has received. */
@@ -24,6 +24,7 @@ void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *
 /* Sends the update that `sweep` describes, such as a receipt or a new name, to each of the user's chats. The current
  * log entry notifies up to STORE_SCAN_CHATS chats, and later log entries notify the rest. */
 void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
+void store_receipts_scan_step(store_fsm *fsm, const Mesh__Marks *marks); /* continues such a scan */
 /* Sends delivery receipts for a device that loads the chat list instead of the inbox entries after `from`, which must
  * be below the head. Each chat with such an entry gets one for its last entry. */
 void store_receipts_scan_resync(store_fsm *fsm, store_user *user, uint64_t from);

@@ -34,8 +34,7 @@ bool store_group_presence_is_wanted(const store_fsm *fsm, const Mesh__Msg *msg)
 }
 
 /* Lists the group's current members, except bots. The list is empty if `is_small` is false or the group exceeds
- * STORE_GROUP_PRESENCE_MAX. The list stays valid until the end of the current Raft log entry, so a queued notice may
- * point to it. */
+ * STORE_GROUP_PRESENCE_MAX. */
 static Mesh__GroupPeers *current_peers(store_fsm *fsm, const store_chat *chat, bool is_small)
 {
     Mesh__GroupPeers *peers = mesh_arena_alloc(fsm->arena, sizeof *peers);

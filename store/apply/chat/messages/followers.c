@@ -11,6 +11,7 @@
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/notice/notice.h"
+#include "store/apply/notice/notice_kind.h"
 #include "store/apply/tenant/tenant_rows.h"
 
 #define NO_PLACE SIZE_MAX
@@ -615,7 +616,7 @@ void store_followers_on_leave(store_fsm *fsm, const store_chat *chat, const char
     all->version = store_entry_next_id(fsm);
     /* Two notices for each of 1,000 removed subscribers might not fit in one outbox row, so they share one. */
     Mesh__Marks *last = fsm->entry.n_notices > 0 ? fsm->notices[fsm->entry.n_notices - 1] : NULL;
-    if (last != NULL && last->channel_notice != NULL && strcmp(last->to, user) == 0 &&
+    if (last != NULL && store_notice_kind_of(last) == STORE_NOTICE_CHANNEL && strcmp(last->to, user) == 0 &&
         strcmp(last->chat, chat->id) == 0) {
         last->thread_state = all;
     } else {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/notice/notice_kind.h"
 #include "store/apply/user/state/state_feed.h"
 
 static bool lists_tenant_of(store_policy_tenants list, const char *qid)
@@ -56,7 +57,7 @@ void store_block_policy_to_log(const store_fsm *fsm, mesh_arena *arena, bool rea
     const size_t n_notices = form->body_case == MESH__MSG__BODY_APPEND ? form->append->entry->n_marks : 0;
     for (size_t i = 0; i < n_notices; i++) {
         const Mesh__Marks *marks = form->append->entry->marks[i];
-        if (marks->author[0] != '\0' || marks->channel_notice != NULL) {
+        if (marks->author[0] != '\0' || store_notice_kind_of(marks) == STORE_NOTICE_CHANNEL) {
             add_tenant_of(arena, marks->to, n_notices, form);
         }
     }
