@@ -1,4 +1,4 @@
-/* Handles the messages that the leader itself writes to the Raft log (store/core/leader.c). They initialize the shard,
+/* Handles the messages that the leader itself writes to the Raft log (store/core/). They initialize the shard,
  * update the ring and remove completed outbox items.
  *
  * Danger: all replicas must store the same ring. Its list of routers must therefore come from the log or from the

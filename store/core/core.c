@@ -31,6 +31,7 @@
 #include "store/apply/slot_rows.h"
 #include "store/core/core_state.h"
 #include "store/core/hash_key_check.h"
+#include "store/core/jobs.h"
 #include "store/core/row_check.h"
 #include "store/integrity/row_format.h"
 #include "store/replica/fitness.h"
@@ -361,7 +362,6 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     core->up = mesh_alloc(mesh_conf_peers(core->conf) * sizeof *core->up);
     core->announced_at = mesh_alloc(mesh_conf_peers(core->conf) * sizeof *core->announced_at);
     core->enough_space = true;
-    core->done_since = MESH_NEVER;
     core->overload.clock = conf->clock;
     core->overload.admitted = mesh_tenant_usage_new();
     core->held = store_held_new(core);
@@ -421,15 +421,8 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
         store_cache_limits_set(core->fsm, conf->options.memory);
         core->warming = store_warming_new(core->fsm, conf->options.block_cache);
         core->follower_warming = store_follower_warming_new(core);
-        core->outbox = store_outbox_new(core->fsm);
-        core->slot_move = store_slot_move_new(core->fsm, mesh_rand_next(&core->rand));
-        uint64_t seed = mesh_rand_next(&core->rand);
-        core->pusher = store_pusher_new(core->fsm, seed);
-        core->hooks = store_webhooks_new(core->fsm, ~seed);
-        core->expiry = store_retention_scan_new(core->fsm, now);
-        store_core_cold_reset(core, seed + 1);
+        store_jobs_reset(core);
         core->tenant_sync = mesh_alloc(sizeof *core->tenant_sync);
-        core->leases = shard == 0 ? store_leases_new(core->conf, core->fsm->ring, core->peers) : NULL;
         store_snapshot_tail_open(core);
         err = store_generation_open(core, conf);
         err = err == MESH_OK ? begin_or_wait(core, why, why_size) : err;

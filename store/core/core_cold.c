@@ -7,10 +7,10 @@ static void log_message(void *core, const Mesh__Msg *msg)
     store_leader_log(core, msg);
 }
 
-void store_core_cold_reset(store_core *core, uint64_t seed)
+void store_core_cold_reset(store_core *core)
 {
     store_cold_destroy(&core->cold);
-    core->cold = store_cold_new(core->fsm, &core->cold_conf, seed, core->now, log_message, core);
+    core->cold = store_cold_new(core->fsm, &core->cold_conf, core->job_seed + 1, core->now, log_message, core);
     store_search_indexer_destroy(&core->indexer);
     core->indexer = store_search_indexer_new(core->fsm, core->cold, log_message, core);
 }

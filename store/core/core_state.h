@@ -106,7 +106,7 @@ struct store_core {
     uint64_t cut_first;        /* the entry at which an operator has the log start; 0 if none */
     mesh_err error;
     mesh_buf scratch;
-    /* leader state; leader.c resets all of it when leadership changes */
+    /* leader state; store_leader_end resets it when leadership changes */
     uint64_t leadership; /* the last seen value of store_consensus_leadership */
     bool leads;          /* this replica is the leader */
     /* This leader has added its first entry to the batch or the Raft log. */
@@ -120,7 +120,8 @@ struct store_core {
      * pending. That work runs only when a log entry is applied (store/apply/user/inbox/inbox_sweep.h). */
     mesh_ms sweep_due;
     store_batch *batch;
-    mesh_ms submitted_at; /* when the last entry was submitted */
+    mesh_ms submitted_at;         /* when the last entry was submitted */
+    uint64_t move_seed, job_seed; /* for slot_move, and for the other jobs that make random choices */
     store_outbox *outbox;
     store_slot_move *slot_move;
     store_pusher *pusher;
@@ -181,7 +182,7 @@ void store_core_read(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from an operator */
 
 /* ---- core_cold.c ---- */
-void store_core_cold_reset(store_core *core, uint64_t seed); /* creates or replaces core->cold */
+void store_core_cold_reset(store_core *core); /* creates or replaces core->cold and core->indexer */
 void store_core_cold_command(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from an operator */
 
 /* ---- core_push.c: call only on a leader that is ready ---- */
@@ -213,6 +214,7 @@ mesh_ms store_leader_turn(store_core *core);
 /* Writes a ring received from a router to the Raft log, if it is newer than this shard's ring. Does nothing on shard 0,
  * which creates the ring itself. */
 void store_leader_ring(store_core *core, const Mesh__Ring *ring);
+mesh_ms store_leader_ring_turn(store_core *core); /* logs shard 0's changes of the ring; returns the next deadline */
 void store_leader_cancel_peer(store_core *core, mesh_peer peer); /* cancels all responses to a peer that is down */
 
 /* ---- purge.c ---- */

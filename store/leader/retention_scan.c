@@ -1,4 +1,4 @@
-/* The retention scan. It finds expired entries in a shard and returns the Expire messages that store/core/leader.c
+/* The retention scan. It finds expired entries in a shard and returns the Expire messages that store/core/jobs.c
  * appends to the log. */
 #include "store/leader/retention_scan.h"
 

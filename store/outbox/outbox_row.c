@@ -1,5 +1,5 @@
 /* Counts the pending items of each outbox row, and reads rows and entries from the database. Fully delivered rows are
- * reported to store/core/leader.c, which deletes them through the log. */
+ * reported to store/core/jobs.c, which deletes them through the log. */
 #include <stdlib.h>
 #include <string.h>
 
