@@ -17,15 +17,15 @@
  * entry that runs the step, and counts the other copies in parley_store_repeated_steps_total.
  *
  * These files in store/apply/ have chains:
- *   user/receipts_scan.c   a user sends receipts, a name, changed keys or a ban to all of the user's chats
- *   user/erase_user.c      a user's contacts, keys and inbox are erased
- *   user/ban_cleanup.c     a banned user's chats are cleaned, a few at a time
- *   encryption/keyring.c   a user's set of encryption keys is deleted
- *   chat/erase_chat.c      a chat deletes the messages of an erased or banned user
- *   chat/delete_chat.c     a chat is deleted
- *   chat/former_notices.c  a chat tells its former members of its deletion or conversion
- *   chat/succession.c      a chat replaces an owner whose account is deleted
- *   chat/webhook_undelivered.c, channel/notices.c   a chat looks for a message that a user has not blocked
+ *   receipts_scan.c        a user sends receipts, a name, changed keys or a ban to all of the user's chats
+ *   erase_user.c           a user's contacts, keys and inbox are erased
+ *   ban_cleanup.c          a banned user's chats are cleaned, a few at a time
+ *   keyring.c              a user's set of encryption keys is deleted
+ *   erase_chat.c           a chat deletes the messages of an erased or banned user
+ *   delete_chat.c          a chat is deleted
+ *   former_notices.c       a chat tells its former members of its deletion or conversion
+ *   succession.c           a chat replaces an owner whose account is deleted
+ *   webhook_undelivered.c, notices.c   a chat looks for a message that a user has not blocked
  *
  * ---- why a chain finishes ----
  *
