@@ -72,7 +72,7 @@ function handleEvents({ tenant, chat, era, name, members, events }) {
   const nameOf = (user) => members.find((member) => member.user === user)?.name ?? user;
   for (const event of events) {
     if (event.type === 'undelivered') {
-      console.log(`mail to ${nameOf(event.user)}: new message in ${name}: ${event.quote.body}`);
+      console.log(`mail to ${nameOf(event.user)}: new message in ${name}: ${event.quote?.body ?? '…'}`);
       if (event.user === 'bob') mailed();
     } else if (event.type === 'message' && event.seq > (last.get(key) ?? 0)) {
       last.set(key, event.seq);

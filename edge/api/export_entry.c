@@ -50,6 +50,7 @@ bool edge_export_entry(const char *user, Mesh__Entry *entry)
         return true;
     }
     entry->n_users = keep_user(user, entry->users, entry->n_users, entry->user_names, &entry->n_user_names);
+    entry->n_apps = keep_user(user, entry->apps, entry->n_apps, NULL, &none);
     entry->n_mentions = keep_user(user, entry->mentions, entry->n_mentions, NULL, &none);
     if (entry->quote != NULL && !is_user(entry->quote->sender, user)) {
         entry->quote = NULL;

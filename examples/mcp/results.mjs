@@ -34,6 +34,7 @@ export function messageOf(message, textMax = TEXT_MAX) {
     sender_name: message.senderName,
     via: message.via,
     forwarded: message.forwarded && true,
+    forwarded_via: message.forwarded?.via,
     reply_to: message.quote?.seq,
     text: characters.slice(0, textMax).join('') || undefined,
     truncated: characters.length > textMax || undefined,

@@ -117,7 +117,7 @@
     /*                  del  exp  era  row  held expo list edit fwd  quot push cli  hook mod  seal clr  undo */ \
     X(users,           ".    x    .    .    .    x    x    .    .    .    .    x    L    x    .    .    .") \
     X(user_names,      ".    x    x    x    x    x    x    .    .    .    .    x    L    .    .    .    .") \
-    X(apps,            ".    .    .    .    .    .    x    .    .    .    .    x    L    .    .    .    .") \
+    X(apps,            ".    .    .    .    .    x    x    .    .    .    .    x    L    .    .    .    .") \
     X(name,            ".    x    .    .    .    .    .    .    .    .    .    x    x    x    .    .    .") \
     X(name_author,     ".    .    .    .    .    .    .    .    .    .    .    .    .    .    .    .    .") \
     X(role,            ".    x    .    .    .    .    .    .    .    .    .    x    x    .    .    .    .") \

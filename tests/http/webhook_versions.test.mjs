@@ -77,6 +77,9 @@ test("a copy has the backend's marks and the alias, and an erasure differs from 
     (await server.call(key, 'send', { chat, client_msg_id: randomUUID(), ...fields })).frame;
   await server.until('the key works', async () => (await send({ body: 'Shipped' })).type !== 'error');
   await send({ as: 'ann', as_name: 'Support', body: 'Hello' });
+  const { seq } = await send({ as: 'ann', as_name: 'Support', stream: true });
+  await server.call(key, 'stream.append', { as: 'ann', chat, seq, index: 1, text: 'So far' });
+  await call('ann', 'message.delete', { chat, seq });
   await call('eve', 'send', { chat, body: 'Forget me' });
   await server.call(key, 'user.erase', { user: 'eve' });
   const isErased = async () => (await call('ann', 'history', { chat })).messages.some(({ erased }) => erased);
@@ -88,6 +91,8 @@ test("a copy has the backend's marks and the alias, and an erasure differs from 
   );
   assert.equal(received().find(({ body }) => body === 'Shipped').by_admin, true);
   assert.equal(received().find(({ body }) => body === 'Hello').sender_alias, true);
+  const { sender_name, sender_alias } = received().find(({ type }) => type === 'partial');
+  assert.deepEqual([sender_name, sender_alias], ['Support', true]);
 });
 
 test('every version arrives after an outage, a crash and the deletion of its chat', async () => {

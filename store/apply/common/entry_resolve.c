@@ -26,28 +26,30 @@ static ProtobufCBinaryData truncate_quote(ProtobufCBinaryData text)
     return text;
 }
 
-static void fill_quote(Mesh__Quote *quote, const Mesh__Entry *of)
+static void fill_quote(Mesh__Quote *quote, const Mesh__Entry *of, uint32_t level)
 {
     quote->sender = of->sender;
     quote->sender_name = of->sender_name;
     quote->sender_alias = of->sender_alias;
-    quote->via = of->via;
     quote->deleted = of->deleted;
     if (!mesh_stream_entry_is_open(of)) { /* pieces do not update quotes, but the end of the stream does */
         quote->body = truncate_quote(of->body);
         quote->edited_seq = store_annotations_text_seq(of);
     }
     quote->expires_ms = of->expires_ms;
+    if (level >= STORE_GROUP_LEVEL_V2_1) {
+        quote->via = of->via;
+    }
 }
 
-Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of, bool closed)
+Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of, bool closed, uint32_t level)
 {
     Mesh__Quote *quote = mesh_arena_alloc(arena, sizeof *quote);
     mesh__quote__init(quote);
     quote->seq = of->seq;
     quote->closed = closed;
     if (!closed) {
-        fill_quote(quote, of);
+        fill_quote(quote, of, level);
     }
     return quote;
 }
@@ -256,12 +258,12 @@ mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, store_on_co
     mesh_err err =
         store_entry_read_row(fsm, arena, entry->chat, edit ? entry->ref_seq : entry->quote->seq, on_cold, &of);
     if (err == MESH_OK || err == MESH_NOT_FOUND) {
-        store_entry_resolve_target(entry, err == MESH_OK ? of : NULL);
+        store_entry_resolve_target(entry, err == MESH_OK ? of : NULL, fsm->level);
     }
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-void store_entry_resolve_target(Mesh__Entry *entry, const Mesh__Entry *target)
+void store_entry_resolve_target(Mesh__Entry *entry, const Mesh__Entry *target, uint32_t level)
 {
     bool edit = entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
     if (target == NULL) {
@@ -269,7 +271,7 @@ void store_entry_resolve_target(Mesh__Entry *entry, const Mesh__Entry *target)
     } else if (edit) {
         store_entry_resolve_copy_text(entry, target);
     } else {
-        fill_quote(entry->quote, target);
+        fill_quote(entry->quote, target, level);
     }
 }
 

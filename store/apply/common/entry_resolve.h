@@ -3,6 +3,9 @@
  * state when the entry is read. A message's text is therefore stored in only one row of its chat. Deleting the text
  * from that row also removes it from the chat's quotes and edits.
  *
+ * Danger: log entry handlers count the size of resolved entries against their budgets. A new field must therefore be
+ * filled in only from its feature level on, which the parameters named `level` give.
+ *
  * When another shard keeps a copy of an entry, the copy omits the same fields (store/apply/user/inbox/copy.h). */
 #ifndef STORE_ENTRY_RESOLVE_H
 #define STORE_ENTRY_RESOLVE_H
@@ -20,7 +23,7 @@
 mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, store_on_cold on_cold, Mesh__Entry *entry);
 /* Copies the current text of the message `target` into an edit of it, or into the quote of a reply to it. Edits and
  * replies do not store that text themselves. Pass NULL if the message is missing. */
-void store_entry_resolve_target(Mesh__Entry *entry, const Mesh__Entry *target);
+void store_entry_resolve_target(Mesh__Entry *entry, const Mesh__Entry *target, uint32_t level);
 /* Fills in the names of the users that the entry is about, if the chat is on this shard. Errors: MESH_CORRUPT. */
 mesh_err store_entry_resolve_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 /* Returns the entry as it is stored: without quoted text, an edit's text or the names of the users that it is about.
@@ -44,7 +47,7 @@ mesh_err store_entry_resolve_inbox(store_fsm *fsm, mesh_arena *arena, const char
 void store_entry_resolve_send(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
 
 /* Creates a quote of the message in its current state. If `closed` is set, the quote has no text. */
-Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of, bool closed);
+Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of, bool closed, uint32_t level);
 /* Returns the state of a message after the edit or deletion `by`. The result is a copy of `*by` with the message's seq,
  * so an edit must have its text filled in. */
 Mesh__Entry store_entry_resolve_changed(const Mesh__Entry *by);

@@ -191,7 +191,7 @@ static mesh_err name_author(const view *v, Mesh__Entry *entry)
 static mesh_err resolve(view *v, Mesh__Entry *entry)
 {
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED && entry->ref_seq <= v->visible.cleared_seq) {
-        store_entry_resolve_target(entry, NULL);
+        store_entry_resolve_target(entry, NULL, v->fsm->level);
         return MESH_OK;
     }
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED || entry->quote == NULL || entry->quote->closed) {
@@ -206,7 +206,7 @@ static mesh_err resolve(view *v, Mesh__Entry *entry)
         v->quoted = quoted;
         v->quoted_bytes += quoted->body.len;
     }
-    store_entry_resolve_target(entry, v->quoted);
+    store_entry_resolve_target(entry, v->quoted, v->fsm->level);
     return MESH_OK;
 }
 

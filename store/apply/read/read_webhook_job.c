@@ -66,7 +66,7 @@ static mesh_err add_about(builder *m, uint64_t seq, Mesh__Entry **of_p)
         i++;
     }
     if (i == m->job->n_about) {
-        m->job->about[m->job->n_about++] = store_entry_resolve_quote(m->arena, *of_p, false);
+        m->job->about[m->job->n_about++] = store_entry_resolve_quote(m->arena, *of_p, false, m->fsm->level);
     }
     return MESH_OK;
 }
@@ -216,6 +216,22 @@ static mesh_err complete_copy(builder *m, Mesh__Entry *version, mesh_slice row)
     return err;
 }
 
+/* Fills in the name that a partial omits, if the chat still has the message. */
+static mesh_err complete_partial(builder *m, Mesh__Entry *partial)
+{
+    Mesh__Entry *stored;
+    mesh_arena_reset(m->fsm->row_arena);
+    const mesh_err err =
+        m->chat == NULL || m->chat->deleted
+            ? MESH_NOT_FOUND
+            : store_entry_read_row(m->fsm, m->fsm->row_arena, m->job->chat, partial->seq, STORE_ON_COLD_SKIP, &stored);
+    if (err == MESH_OK) {
+        partial->sender_name = mesh_arena_strdup(m->arena, stored->sender_name);
+        partial->sender_alias = stored->sender_alias;
+    }
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
 /* Like add_entry, for a version that has a copy. `row` is the chat's row of that entry, or empty. */
 static mesh_err add_copy(builder *m, mesh_slot slot, mesh_slice value, mesh_slice row, bool *full)
 {
@@ -226,9 +242,10 @@ static mesh_err add_copy(builder *m, mesh_slot slot, mesh_slice value, mesh_slic
     if (m->probe) {
         return MESH_OK;
     }
-    const mesh_err err = complete_copy(m, copy->entry, row);
+    mesh_err err = complete_copy(m, copy->entry, row);
     size_t bytes = 0, elements = 0;
-    for (size_t i = 0; i < copy->n_partials; i++) {
+    for (size_t i = 0; i < copy->n_partials && err == MESH_OK; i++) {
+        err = complete_partial(m, copy->partials[i]);
         bytes += mesh_wire_size(copy->partials[i]);
         elements += store_read_elements(copy->partials[i]);
     }

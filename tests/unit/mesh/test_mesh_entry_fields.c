@@ -360,7 +360,7 @@ static char cell_of_forward(field *f)
 
 static void *quote(const Mesh__Entry *original)
 {
-    return store_entry_resolve_quote(arena, original, false);
+    return store_entry_resolve_quote(arena, original, false, STORE_GROUP_LEVEL);
 }
 
 static char cell_of_quote(field *f)
@@ -511,6 +511,26 @@ FIELD_TEST(each_row_is_complete_and_belongs_to_a_field)
     }
 }
 
+/* A live frame has the simplest form that shows all of its entry. */
+FIELD_TEST(a_field_that_only_a_later_form_shows_selects_that_form)
+{
+    /* These occur only together with a field that selects the form. */
+    const char *const dependent =
+        " ref_seq reaction role previous_rules text_edit pieces ends_stream hidden disappeared"
+        " deleted_replies last_reply_ms ";
+    EACH_FIELD(f, mesh__entry__descriptor)
+    {
+        char word[40];
+        snprintf(word, sizeof word, " %s ", f->name);
+        Mesh__Entry entry = message_with(f);
+        Client__Message message;
+        edge_client_event_message(arena, &entry, edge_client_event_last_form(&entry), &message);
+        if (is_shown(&entry, f) && !has_key(json_of(&message.base), f) && strstr(dependent, word) == NULL) {
+            fail_msg("a live frame lacks %s; see edge_client_event_last_form", f->name);
+        }
+    }
+}
+
 /* ---- the fields of submessages ---- */
 
 /* Fails unless `value` has every field of its type, except those that only requests have. */
@@ -561,20 +581,21 @@ FIELD_TEST(a_quote_has_all_its_fields_on_its_own_shard_and_on_another)
     {
         assert_true(mesh_wire_has_field(sent, f) || is_named(f, "closed"));
     }
-    const Mesh__Entry part = store_copy_merge_target(&reply, STORE_GROUP_LEVEL);
+    const Mesh__Entry part = store_copy_merge_target(&reply);
     assert_true(is_same_message(quote(&part), sent));
 }
 
-FIELD_TEST(a_copy_learns_the_agent_from_a_quote_only_from_level_17)
+FIELD_TEST(a_quote_names_the_agent_from_level_17_and_a_copy_learns_it)
 {
     Mesh__Entry original = message_with(NULL), reply = message_with(NULL);
     original.seq = 7;
     original.sender = USER;
     original.via = "Assistant";
     reply.quote = quote(&original);
-    assert_string_equal(store_copy_merge_target(&reply, STORE_GROUP_LEVEL_V2).via, "");
-    const Mesh__Entry part = store_copy_merge_target(&reply, STORE_GROUP_LEVEL_V2_1);
+    assert_string_equal(store_entry_resolve_quote(arena, &original, false, STORE_GROUP_LEVEL_V2)->via, "");
+    const Mesh__Entry part = store_copy_merge_target(&reply);
     Mesh__Entry patched = MESH__ENTRY__INIT, deleted = MESH__ENTRY__INIT;
+    patched.sender = USER; /* from a quote of an earlier level */
     deleted.deleted = true;
     assert_true(store_copy_merge(arena, &patched, &part, STORE_GROUP_LEVEL_V2_1));
     assert_true(store_copy_merge(arena, &deleted, &part, STORE_GROUP_LEVEL_V2_1));

@@ -114,7 +114,8 @@ private fun Message.changed(entry: Message, me: String) = when {
 private fun Message.lacksTextOf(author: String) = off || (endToEnd && sender != author)
 
 private fun Message.edited(entry: Message): Message {
-    val keys = (if (entry.endsStream) STREAMED_FIELDS else EDITED_FIELDS) + if (endToEnd || entry.endToEnd) SEALED else emptySet()
+    val replaced = if (entry.endsStream) STREAMED_FIELDS else EDITED_FIELDS
+    val keys = replaced + if (endToEnd || entry.endToEnd) SEALED else emptySet()
     return Message(json - keys + entry.json.filterKeys { it in keys })
 }
 

@@ -29,7 +29,7 @@ static void deliver(store_fsm *fsm, const store_chat *chat, store_on_cold on_col
         /* The message that this chat entry quotes, edits or deletes has expired, so do not look it up. If the current
          * Raft log entry deleted its row, the deletion is not committed yet, and the lookup would return the expired
          * text. */
-        store_entry_resolve_target(entry, NULL);
+        store_entry_resolve_target(entry, NULL, fsm->level);
     } else if (store_entry_resolve_fill(fsm, fsm->arena, on_cold, entry) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;

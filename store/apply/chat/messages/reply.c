@@ -81,7 +81,7 @@ static mesh_fault set_reply_target(store_fsm *fsm, const store_chat *chat, const
         return FAULT_UNAVAILABLE; /* store_reply_count changes the thread's first message */
     }
     if (fault == FAULT_NONE) {
-        entry->quote = store_entry_resolve_quote(fsm->arena, to, store_reply_closed(chat, to->seq));
+        entry->quote = store_entry_resolve_quote(fsm->arena, to, store_reply_closed(chat, to->seq), fsm->level);
         entry->thread = to->thread != 0 ? to->thread : to->seq;
     }
     return fault;

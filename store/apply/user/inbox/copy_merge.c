@@ -21,7 +21,7 @@ uint64_t store_copy_merge_target_seq(const Mesh__Entry *entry)
     return entry->quote != NULL && !entry->quote->closed ? entry->quote->seq : 0;
 }
 
-Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry, uint32_t level)
+Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry)
 {
     Mesh__Entry part = MESH__ENTRY__INIT;
     part.seq = store_copy_merge_target_seq(entry);
@@ -37,9 +37,7 @@ Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry, uint32_t level)
         part.deleted = entry->quote->deleted;
         part.edited_seq = entry->quote->edited_seq;
         part.expires_ms = entry->quote->expires_ms;
-        if (level >= STORE_GROUP_LEVEL_V2_1) {
-            part.via = entry->quote->via;
-        }
+        part.via = entry->quote->via;
     }
     return part;
 }
@@ -91,10 +89,12 @@ static bool merge_sender(Mesh__Entry *copy, const Mesh__Entry *other, uint32_t l
         copy->sender_name = other->sender_name;
         copy->sender_alias = other->sender_alias;
     }
-    if (learns && !copy->deleted && level >= STORE_GROUP_LEVEL_V2_1) {
+    bool learns_agent =
+        level >= STORE_GROUP_LEVEL_V2_1 && !copy->deleted && copy->via[0] == '\0' && other->via[0] != '\0';
+    if (learns_agent) {
         copy->via = other->via;
     }
-    return learns || erases;
+    return learns || erases || learns_agent;
 }
 
 /* Returns true if the copy has the message's real list of mentions. The list is missing if the text was taken from a

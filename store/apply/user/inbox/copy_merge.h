@@ -35,7 +35,7 @@ uint64_t store_copy_merge_target_seq(const Mesh__Entry *entry);
 
 /* Builds a partial copy of the message that `entry` quotes, edits or deletes. The caller must first fill in the quote
  * or the edited text of `entry` (store/apply/common/entry_resolve.h). The result borrows from `entry`. */
-Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry, uint32_t level);
+Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry);
 
 /* Merges `other` into `copy`, which then borrows from `other` and arena. Returns true if `copy` changed.
  * - A deletion wins over any text, and a later edit (edited_seq) wins over an earlier one.

@@ -67,7 +67,7 @@ void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t row
 {
     Mesh__Quote quote;
     Mesh__Entry own = store_entry_resolve_row(entry, &quote);
-    Mesh__Entry target = store_copy_merge_target(entry, fsm->level);
+    Mesh__Entry target = store_copy_merge_target(entry);
     target.id = fsm->level >= STORE_GROUP_LEVEL_CHANNELS ? entry->id : 0;
     bool missing = entry->reference || entry->body_elsewhere;
     /* This shard's copy of the entry must keep the display names of the users that the entry lists. Only the chat's
@@ -155,7 +155,7 @@ static mesh_err resolve(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
     }
     entry->offloaded = err == MESH_NOT_FOUND && store_copy_is_cold(fsm, arena, entry->chat, seq);
     /* If the quoted or edited message has expired, treat it as missing. The chat's own shard does the same. */
-    store_entry_resolve_target(entry, err == MESH_OK && !target->expired ? target : NULL);
+    store_entry_resolve_target(entry, err == MESH_OK && !target->expired ? target : NULL, fsm->level);
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
@@ -168,12 +168,12 @@ static mesh_err refresh(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
     if (err == MESH_OK && (current->id == entry->id || current->kind == MESH__ENTRY_KIND__ENTRY_NONE)) {
         (void)store_copy_merge(arena, entry, current, fsm->level);
     }
-    Mesh__Entry target = store_copy_merge_target(entry, fsm->level);
+    Mesh__Entry target = store_copy_merge_target(entry);
     if (err != MESH_CORRUPT && target.seq != 0 && entry->kind != MESH__ENTRY_KIND__ENTRY_DELETED) {
         err = store_copy_read(fsm, arena, entry->chat, target.seq, &current);
         if (err == MESH_OK) {
             (void)store_copy_merge(arena, &target, current, fsm->level);
-            store_entry_resolve_target(entry, &target);
+            store_entry_resolve_target(entry, &target, fsm->level);
         }
     }
     return err == MESH_NOT_FOUND ? MESH_OK : err;

@@ -156,7 +156,8 @@ extension Entries on Message {
     });
   }
 
-  Message _withoutQuotedText() => _withQuote({..._removing(deletedQuoteFields), 'deleted': true, 'undecryptable': null});
+  Message _withoutQuotedText() =>
+      _withQuote({..._removing(deletedQuoteFields), 'deleted': true, 'undecryptable': null});
 
   Message _withQuote(Json fields) => quote == null
       ? this
