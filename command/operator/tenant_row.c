@@ -11,6 +11,7 @@ static void on_row(void *arg, const Mesh__Msg *answer)
         (void)snprintf(row->plan, sizeof row->plan, "%s", answer->tenant_row->plan);
         row->suspended = answer->tenant_row->suspended;
         row->erasing = answer->tenant_row->erasing;
+        row->erased = answer->tenant_row->erased;
     }
 }
 

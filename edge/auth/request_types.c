@@ -64,6 +64,10 @@ edge_right edge_request_types_permissions(const Client__Request *request)
     if (request->body_case == CLIENT__REQUEST__BODY_CHAT_DELETE && request->chat_delete->erase) {
         return (edge_right)(permission | EDGE_RIGHT_ERASE);
     }
+    if (request->body_case == CLIENT__REQUEST__BODY_TENANT_SUSPEND &&
+        (request->tenant_suspend->close || request->tenant_suspend->reopen)) {
+        return (edge_right)(permission | EDGE_RIGHT_ERASE);
+    }
     if (request->body_case != CLIENT__REQUEST__BODY_SEND) {
         return is_imported_change(request) ? EDGE_RIGHT_IMPORT : permission;
     }

@@ -35,7 +35,9 @@ typedef enum edge_request_flag {
     /* The request is instant or slow by design, so its duration is not recorded (edge/session/request_log.h). */
     EDGE_REQUEST_UNTIMED = 1 << 7,
     /* A delegated token may send this request (edge/handler/agent.h). */
-    EDGE_REQUEST_AGENTS = 1 << 8
+    EDGE_REQUEST_AGENTS = 1 << 8,
+    /* An API key may send this request in an erased tenant, because it only inspects the tenant or erases it again. */
+    EDGE_REQUEST_IF_ERASED = 1 << 9
 } edge_request_flag;
 
 /* X(TYPE, member, handler, PERMISSION, CLASS, flags, response, required, summary)
@@ -60,7 +62,7 @@ typedef enum edge_request_flag {
     X(STATE, state, edge_handle_activity, NONE, CONNECTION, EDGE_REQUEST_ID_OPTIONAL, "done", "",                      \
       "Report whether the user is active on this device.")                                                             \
     X(PING, ping, edge_handle_ping, NONE, READ,                                                                        \
-      EDGE_REQUEST_ID_OPTIONAL | EDGE_REQUEST_UNTIMED, "pong", "",                                                     \
+      EDGE_REQUEST_ID_OPTIONAL | EDGE_REQUEST_UNTIMED | EDGE_REQUEST_IF_ERASED, "pong", "",                            \
       "Check that the server is reachable and get its current time.")                                                  \
     X(CONNECT, connect, edge_discovery_ask, NONE, READ, EDGE_REQUEST_PUBLIC, "connect", "",                            \
       "List the servers that a client can connect to, best first.")                                                    \
@@ -123,8 +125,8 @@ typedef enum edge_request_flag {
       "Create a group, or a direct chat with one user.")                                                               \
     X(CHAT_UPDATE, chat_update, edge_handle_chat_update, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                \
       "Change the name or avatar of a group.")                                                                         \
-    X(CHAT_DELETE, chat_delete, edge_handle_chat_delete, MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF,                         \
-      "ack", "chat client_msg_id",                                                                                     \
+    X(CHAT_DELETE, chat_delete, edge_handle_chat_delete, MANAGE, WRITE,                                                \
+      EDGE_REQUEST_CUTS_OFF | EDGE_REQUEST_IF_ERASED, "ack", "chat client_msg_id",                                     \
       "Delete a chat and its messages for everyone.")                                                                  \
     X(CHAT_ADD, chat_add, edge_handle_chat_add, MANAGE, WRITE, EDGE_REQUEST_NO_GUESTS,                                 \
       "ack", "chat client_msg_id members",                                                                             \
@@ -264,38 +266,45 @@ typedef enum edge_request_flag {
     /* ---- Backend API ---- */                                                                                        \
     X(USER_SET, user_set, edge_api_users_set, USERS, WRITE, 0, "done", "user",                                         \
       "Create a user or update their name and profile. Omitted fields keep their values.")                             \
-    X(USER_LIST, user_list, edge_directory_scan_users, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS, "users", "",               \
+    X(USER_LIST, user_list, edge_directory_scan_users, ADMIN, READ,                                                    \
+      EDGE_REQUEST_AUDIT_ALWAYS | EDGE_REQUEST_IF_ERASED, "users", "",                                                 \
       "List the tenant's users, paginated: pass `next` of a page as `after`.")                                         \
-    X(CHAT_LIST, chat_list, edge_directory_scan_chats, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS, "chat_list", "",           \
+    X(CHAT_LIST, chat_list, edge_directory_scan_chats, ADMIN, READ,                                                    \
+      EDGE_REQUEST_AUDIT_ALWAYS | EDGE_REQUEST_IF_ERASED, "chat_list", "",                                             \
       "List the tenant's chats, paginated: pass `next` of a page as `after`.")                                         \
-    X(TENANT_USAGE, tenant_usage, edge_directory_scan_usage, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS,                   \
-      "tenant_usage", "",                                                                                              \
+    X(TENANT_USAGE, tenant_usage, edge_directory_scan_usage, ADMIN, READ,                                              \
+      EDGE_REQUEST_AUDIT_ALWAYS | EDGE_REQUEST_IF_ERASED, "tenant_usage", "",                                          \
       "Count the tenant's users, active users and chats, paginated: add up the pages.")                                \
     X(USER_PRESENCE, user_presence, edge_presence_query_handle, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS,                \
       "presence", "users",                                                                                             \
       "Get the current presence of up to 200 users.")                                                                  \
-    X(USER_REVOKE, user_revoke, edge_api_users_revoke, USERS, WRITE, EDGE_REQUEST_CUTS_OFF, "done", "user",            \
+    X(USER_REVOKE, user_revoke, edge_api_users_revoke, USERS, WRITE, EDGE_REQUEST_CUTS_OFF | EDGE_REQUEST_IF_ERASED,   \
+      "done", "user",                                                                                                  \
       "Revoke the tokens issued to a user so far: all of them, those of one device, or a single one.")                 \
     X(USER_BAN, user_ban, edge_api_moderation_ban, USERS, WRITE, EDGE_REQUEST_CUTS_OFF, "done", "user",                \
       "Ban a user from the tenant, permanently or until a time, or lift the ban.")                                     \
     X(USER_BANS, user_bans, edge_api_moderation_bans, USERS, READ, 0, "user_bans", "",                                 \
       "List the users who are banned from the tenant, paginated: pass `next` of a page as `after`.")                   \
-    X(REPORTS, reports, edge_api_moderation_reports, ADMIN_READ, READ, EDGE_REQUEST_AUDIT_ALWAYS, "reports", "",       \
+    X(REPORTS, reports, edge_api_moderation_reports, ADMIN_READ, READ,                                                 \
+      EDGE_REQUEST_AUDIT_ALWAYS | EDGE_REQUEST_IF_ERASED, "reports", "",                                               \
       "List the open reports of the tenant, paginated: pass `next` of a page as `after`.")                             \
-    X(REPORT_RESOLVE, report_resolve, edge_api_moderation_resolve, ADMIN_MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF,         \
-      "done", "chat|user",                                                                                             \
+    X(REPORT_RESOLVE, report_resolve, edge_api_moderation_resolve, ADMIN_MANAGE, WRITE,                                \
+      EDGE_REQUEST_CUTS_OFF | EDGE_REQUEST_IF_ERASED, "done", "chat|user",                                             \
       "Close the report of the message `seq` in `chat`, or all reports about the messages of `user`.")                 \
-    X(TENANT_GET, tenant_get, edge_api_tenant_get, ADMIN, READ, EDGE_REQUEST_CUTS_OFF, "tenant_state", "",             \
-      "Get the tenant's plan, and whether it is suspended.")                                                           \
-    X(TENANT_PLAN, tenant_plan, edge_api_tenant_plan, ADMIN_MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF, "tenant_state", "",  \
-      "Set or remove the tenant's plan, which selects its limits and policies.")                                       \
-    X(TENANT_SUSPEND, tenant_suspend, edge_api_tenant_suspend, ADMIN_MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF,             \
+    X(TENANT_GET, tenant_get, edge_api_tenant_get, ADMIN, READ, EDGE_REQUEST_CUTS_OFF | EDGE_REQUEST_IF_ERASED,        \
       "tenant_state", "",                                                                                              \
+      "Get the tenant's plan, and whether it is suspended.")                                                           \
+    X(TENANT_PLAN, tenant_plan, edge_api_tenant_plan, ADMIN_MANAGE, WRITE,                                             \
+      EDGE_REQUEST_CUTS_OFF | EDGE_REQUEST_IF_ERASED, "tenant_state", "",                                              \
+      "Set or remove the tenant's plan, which selects its limits and policies.")                                       \
+    X(TENANT_SUSPEND, tenant_suspend, edge_api_tenant_suspend, ADMIN_MANAGE, WRITE,                                    \
+      EDGE_REQUEST_CUTS_OFF | EDGE_REQUEST_IF_ERASED, "tenant_state", "",                                              \
       "Suspend the tenant's users and notifications, or lift the suspension.")                                         \
     X(USER_ERASE, user_erase, edge_api_users_erase, ERASE, WRITE,                                                      \
-      EDGE_REQUEST_CUTS_OFF | EDGE_REQUEST_UNTIMED, "user_erased", "user",                                             \
+      EDGE_REQUEST_CUTS_OFF | EDGE_REQUEST_UNTIMED | EDGE_REQUEST_IF_ERASED, "user_erased", "user",                    \
       "Erase everything that a user has written. Repeating the request returns the progress.")                         \
-    X(USER_ERASED, user_erased, edge_api_users_erased, ERASE, READ, EDGE_REQUEST_CUTS_OFF, "user_erased", "user",      \
+    X(USER_ERASED, user_erased, edge_api_users_erased, ERASE, READ, EDGE_REQUEST_CUTS_OFF | EDGE_REQUEST_IF_ERASED,    \
+      "user_erased", "user",                                                                                           \
       "Get the progress of erasing a user.")                                                                           \
     X(USER_EXPORT, user_export, edge_export_take, EXPORT, READ,                                                        \
       EDGE_REQUEST_AUDIT_ALWAYS | EDGE_REQUEST_UNTIMED, "user_export", "user",                                         \

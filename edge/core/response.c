@@ -293,7 +293,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_POSTS, "This channel is receiving too many posts. Try again shortly." },
         { FAULT_DETAIL_BANS, "user: the chat has 10,000 bans and mutes, which is the limit" },
         { FAULT_DETAIL_INVITES, "chat: the chat has 100 invite links, which is the limit; revoke one first" },
-        { FAULT_DETAIL_TENANTS, "100,000 tenants have a plan or a suspension, which is the limit." },
+        { FAULT_DETAIL_TENANTS, "100,000 tenants have a plan, a suspension or an erased name, which is the limit." },
     };
     if (fault->code == FAULT_BANNED) {
         return edge_user_ban_message(turn->arena, fault->until_ms);

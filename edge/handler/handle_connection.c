@@ -6,6 +6,7 @@
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
+#include "mesh/msg/level.h"
 #include "mesh/wire/fault.h"
 
 void edge_handle_ack(const edge_ctx *ctx, const Client__Ack *ack)
@@ -30,6 +31,19 @@ static const edge_api_key *api_key_of(const edge_ctx *ctx)
     return edge_api_keys_find(&ctx->core->api_keys, (mesh_slice){ (const uint8_t *)s->token, strlen(s->token) });
 }
 
+/* An edge that has no ring yet lists every feature. A request then fails, rather than being skipped. */
+static void list_key_features(const edge_ctx *ctx, Client__Pong *pong)
+{
+    static char *const all[] = { "app_user", "close_tenants", "moderated", "delete_messages", "erase_chats" };
+    const mesh_ring *ring = ctx->core->ring;
+    pong->key_features = mesh_arena_alloc(ctx->turn->arena, sizeof all);
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
+        if (mesh_ring_epoch(ring) == 0 || mesh_level_allows(all[i], mesh_ring_level(ring))) {
+            pong->key_features[pong->n_key_features++] = all[i];
+        }
+    }
+}
+
 void edge_handle_ping(const edge_ctx *ctx, const Client__Ping *ping)
 {
     (void)ping;
@@ -38,9 +52,7 @@ void edge_handle_ping(const edge_ctx *ctx, const Client__Ping *ping)
     pong.server_time_ms = (uint64_t)ctx->turn->now.wall;
     const edge_api_key *key = api_key_of(ctx);
     if (key != NULL) {
-        static char *features[] = { "moderated", "delete_messages", "erase_chats" };
-        pong.key_features = features;
-        pong.n_key_features = sizeof features / sizeof *features;
+        list_key_features(ctx, &pong);
         pong.key_tenant = mesh_arena_strdup(ctx->turn->arena, key->tenant);
         pong.key_user = mesh_arena_strdup(ctx->turn->arena, key->user);
     } else if (ctx->session->web != NULL && !ctx->session->web->long_poll) {

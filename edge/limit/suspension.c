@@ -11,6 +11,12 @@ bool edge_suspension_covers(const edge_core *core, const char *tenant)
     return mesh_tenant_table_is_suspended(core->tenant_table, tenant);
 }
 
+bool edge_suspension_is_erased(const edge_core *core, const char *tenant)
+{
+    const mesh_tenant_row *row = mesh_tenant_table_get(core->tenant_table, tenant);
+    return row != NULL && row->erased;
+}
+
 bool edge_suspension_rejects(const edge_ctx *ctx, const char *tenant)
 {
     if (!edge_suspension_covers(ctx->core, tenant)) {

@@ -349,6 +349,13 @@ void edge_session_logged_out(const mesh_turn *turn, edge_core *core, edge_sessio
     put_error(turn, core, s, id, error);
 }
 
+void edge_session_tenant_erased(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
+{
+    Client__Error error = error_of(FAULT_UNAUTHORIZED, 0, "token: its tenant has been erased", "");
+    error.logged_out = true;
+    put_error(turn, core, s, id, error);
+}
+
 static bool is_from_code(const edge_session *s)
 {
     return s->jti != NULL && strncmp(s->jti, EDGE_SESSION_CODE_JTI, strlen(EDGE_SESSION_CODE_JTI)) == 0;

@@ -302,6 +302,8 @@ void edge_session_cold_unavailable(const mesh_turn *turn, edge_core *core, edge_
                                    const char *detail);
 /* Sends FAULT_UNAUTHORIZED with Error.logged_out. */
 void edge_session_logged_out(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
+/* Sends the same error, with the tenant's erasure as the reason. */
+void edge_session_tenant_erased(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
 /* The prefix of the jti of a token that was issued for a one-time code. */
 #define EDGE_SESSION_CODE_JTI "code-"
 /* Describes the session's token for a store. The result borrows from s. */

@@ -52,6 +52,10 @@ static audit_action of_cold_command(const Mesh__ColdCommand *command)
 
 static audit_action of_tenant_set(const Mesh__TenantSet *set)
 {
+    if (set->erased != MESH__SWITCH__SWITCH_NONE) {
+        return (audit_action){ set->erased == MESH__SWITCH__SWITCH_ON ? "tenant-close" : "tenant-reopen", set->name,
+                               0 };
+    }
     const bool suspends = set->suspended == MESH__SWITCH__SWITCH_ON || set->erasing == MESH__SWITCH__SWITCH_ON;
     const char *other = set->has_plan ? "tenant-plan" : "tenant-resume";
     return (audit_action){ suspends ? "tenant-suspend" : other, set->name, 0 };

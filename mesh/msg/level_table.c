@@ -12,5 +12,8 @@
 const mesh_level_rule mesh_level_table[] = {
     { &mesh__quote__descriptor, "via", 0, "via", 0 },
     { &mesh__forwarded__descriptor, "via", 0, "via", 0 },
+    { &mesh__tenant_set__descriptor, "erased", STORE_GROUP_LEVEL_V2_1, "close_tenants", 0 },
+    /* It is set only after finalize. A shard must be able to copy it before its own level has risen. */
+    { &mesh__tenant_row__descriptor, "erased", 0, "close_tenants", 0 },
     { 0 },
 };

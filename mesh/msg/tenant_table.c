@@ -84,7 +84,7 @@ const mesh_tenant_row *mesh_tenant_table_get(const mesh_tenant_table *table, con
 bool mesh_tenant_table_is_suspended(const mesh_tenant_table *table, const char *tenant)
 {
     const mesh_tenant_row *row = mesh_tenant_table_get(table, tenant);
-    return row != NULL && (row->suspended || row->erasing);
+    return row != NULL && (row->suspended || row->erasing || row->erased);
 }
 
 int64_t mesh_tenant_table_policy(const mesh_tenant_table *table, const mesh_conf *conf, const char *tenant,
@@ -101,7 +101,8 @@ int64_t mesh_tenant_table_policy(const mesh_tenant_table *table, const mesh_conf
 static uint64_t digest_of(const mesh_tenant_table *table, const mesh_tenant_row *row)
 {
     char text[2 * MESH_TENANT_MAX + 8];
-    (void)snprintf(text, sizeof text, "%s/%s/%d%d", row->name, row->plan, row->suspended, row->erasing);
+    (void)snprintf(text, sizeof text, "%s/%s/%d%d%s", row->name, row->plan, row->suspended, row->erasing,
+                   row->erased ? "e" : "");
     return mesh_id_hash(&table->key, text);
 }
 
@@ -130,9 +131,9 @@ static void remove_row(mesh_tenant_table *table, bucket *b, size_t at)
     memmove(&b->rows[at], &b->rows[at + 1], (b->n - at) * sizeof *b->rows);
 }
 
-static mesh_tenant_row new_row(const char *name, const char *plan, bool suspended, bool erasing)
+static mesh_tenant_row new_row(const char *name, const char *plan, bool suspended, bool erasing, bool erased)
 {
-    mesh_tenant_row row = { .suspended = suspended, .erasing = erasing };
+    mesh_tenant_row row = { .suspended = suspended, .erasing = erasing, .erased = erased };
     (void)snprintf(row.name, sizeof row.name, "%s", name);
     (void)snprintf(row.plan, sizeof row.plan, "%s", plan);
     return row;
@@ -153,9 +154,10 @@ mesh_err mesh_tenant_table_set(mesh_tenant_table *table, const Mesh__TenantSet *
         old = b->rows[at];
         remove_row(table, b, at);
     }
-    const mesh_tenant_row row = new_row(set->name, set->has_plan ? set->plan : old.plan,
-                                        switched(old.suspended, set->suspended), switched(old.erasing, set->erasing));
-    if (row.plan[0] == '\0' && !row.suspended && !row.erasing) {
+    const mesh_tenant_row row =
+        new_row(set->name, set->has_plan ? set->plan : old.plan, switched(old.suspended, set->suspended),
+                switched(old.erasing, set->erasing), switched(old.erased, set->erased));
+    if (row.plan[0] == '\0' && !row.suspended && !row.erasing && !row.erased) {
         return MESH_OK;
     }
     if (table->n_rows >= MESH_TENANT_TABLE_ROWS || b->n >= MESH_TENANT_TABLE_BUCKET_ROWS) {
@@ -205,12 +207,13 @@ static Mesh__TenantRow *row_message(const mesh_tenant_row *row, mesh_arena *aren
     message->plan = mesh_arena_strdup(arena, row->plan);
     message->suspended = row->suspended;
     message->erasing = row->erasing;
+    message->erased = row->erased;
     return message;
 }
 
 Mesh__TenantRow *mesh_tenant_table_row(const mesh_tenant_table *table, const char *name, mesh_arena *arena)
 {
-    const mesh_tenant_row empty = new_row(name, "", false, false);
+    const mesh_tenant_row empty = new_row(name, "", false, false, false);
     const mesh_tenant_row *row = mesh_tenant_table_get(table, name);
     return row_message(row != NULL ? row : &empty, arena);
 }
@@ -285,7 +288,7 @@ static void report_changes(const bucket *old, const bucket *now, mesh_tenant_tab
     for (size_t i = 0; i < now->n; i++) {
         const mesh_tenant_row *row = &now->rows[i], *was = find(old, row->name);
         if (was == NULL || strcmp(was->plan, row->plan) != 0 || was->suspended != row->suspended ||
-            was->erasing != row->erasing) {
+            was->erasing != row->erasing || was->erased != row->erased) {
             on_change(arg, row->name);
         }
     }
@@ -306,7 +309,7 @@ static void replace_bucket(mesh_tenant_table *table, const Mesh__TenantBucket *f
     table->digest ^= old.digest;
     for (size_t i = 0; i < b->n; i++) {
         const Mesh__TenantRow *row = from->rows[i];
-        b->rows[i] = new_row(row->name, row->plan, row->suspended, row->erasing);
+        b->rows[i] = new_row(row->name, row->plan, row->suspended, row->erasing, row->erased);
         toggle_digest(table, b, &b->rows[i]);
     }
     if (on_change != NULL) {

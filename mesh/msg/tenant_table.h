@@ -1,5 +1,6 @@
-/* The tenant table has a row for each tenant with a plan or a suspension. Shard 0 owns it. Every router, edge and other
- * shard holds a copy in memory, so no request waits for a row. mesh/msg/tenant_sync.h updates the copies.
+/* The tenant table has a row for each tenant with a plan, a suspension or an erased name. Shard 0 owns it. Every
+ * router, edge and other shard holds a copy in memory, so no request waits for a row. mesh/msg/tenant_sync.h updates
+ * the copies.
  *
  * The rows are hashed into buckets, which are stored and transferred whole. Two tables find their differences by
  * comparing a digest of each bucket. A copy therefore catches up from any state, including one that a restore has
@@ -20,7 +21,7 @@
 typedef struct mesh_tenant_row {
     char name[MESH_TENANT_MAX + 1];
     char plan[MESH_TENANT_MAX + 1]; /* empty if the tenant has none */
-    bool suspended, erasing;
+    bool suspended, erasing, erased;
 } mesh_tenant_row;
 
 typedef struct mesh_tenant_table mesh_tenant_table;
@@ -32,7 +33,7 @@ void mesh_tenant_table_destroy(mesh_tenant_table **table_p);
 
 /* Returns NULL if the tenant has no row. The row is valid until the table changes. */
 const mesh_tenant_row *mesh_tenant_table_get(const mesh_tenant_table *table, const char *tenant);
-/* Returns true for either kind of suspension. */
+/* Returns true if the tenant's users are locked out: it is suspended, being erased, or erased. */
 bool mesh_tenant_table_is_suspended(const mesh_tenant_table *table, const char *tenant);
 /* Like mesh_conf_tenant_of, but with the tenant's plan. */
 int64_t mesh_tenant_table_policy(const mesh_tenant_table *table, const mesh_conf *conf, const char *tenant,

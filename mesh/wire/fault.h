@@ -140,7 +140,7 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_SLOW "slow"       /* rate_limited: the chat is in slow mode */
 #define FAULT_DETAIL_BANS "bans"       /* invalid: the chat has too many bans */
 #define FAULT_DETAIL_INVITES "invites" /* invalid: the chat has too many invite links */
-#define FAULT_DETAIL_TENANTS "tenants" /* invalid: too many tenants have a plan or a suspension */
+#define FAULT_DETAIL_TENANTS "tenants" /* invalid: the tenant table is full */
 /* End-to-end encryption */
 #define FAULT_DETAIL_UNENCRYPTED "unencrypted" /* invalid, conflict: the request assumes that the chat is encrypted */
 #define FAULT_DETAIL_ENCRYPT_HISTORY "encrypt_history"     /* invalid: only a from_join group can be encrypted */

@@ -113,7 +113,8 @@ def copy_tenant(arguments: argparse.Namespace) -> bool:
     live.check_tenant(new)
     if trial.url == live.url:
         raise Failure("--from and --to are the same cluster")
-    return TenantCopy(trial, live, Progress(arguments.progress, f"{old} into {new} at {live.url}")).run()
+    progress = Progress(arguments.progress, f"{old} into {new} at {live.url}")
+    return TenantCopy(trial, live, progress, keeps_name=old == new).run()
 
 
 def main() -> int:

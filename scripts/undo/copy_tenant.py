@@ -17,6 +17,7 @@ from source import PROBE, Skipped, Source
 from source_user import SourceUser
 
 DELIVERY_S = 30  # the longest wait for a new chat to reach a member's list
+TENANT_CHANGE_S = 5  # until every edge has learned of a tenant's reopening
 
 
 def _has_users(api: Api) -> bool:
@@ -26,10 +27,11 @@ def _has_users(api: Api) -> bool:
 
 
 class TenantCopy:
-    def __init__(self, trial: Api, live: Api, progress: Progress) -> None:
+    def __init__(self, trial: Api, live: Api, progress: Progress, keeps_name: bool) -> None:
         self._trial = trial
         self._live = live
         self._progress = progress
+        self._keeps_name = keeps_name
         self._failures = 0
 
     def run(self) -> bool:
@@ -76,6 +78,8 @@ class TenantCopy:
 
     def _claim_target(self) -> None:
         """A mistyped name must not give one customer's data to another."""
+        if self._live.call("tenant.get", {}).get("erased") and not (self._keeps_name or self._progress.has_started):
+            raise Failure("the target is another tenant that has been erased; pass an unused name as --into")
         if not _has_users(self._live) and not any(self._live.items("chat.list", "chats")):
             # Earlier progress is that of a copy which was erased, or which stopped before its first user.
             holds_suspension = self._progress.results.get("suspension") == "temporary"
@@ -100,6 +104,9 @@ class TenantCopy:
             self._progress.add("suspension", "kept" if is_kept else "temporary")
         if self._progress.results["suspension"]:
             self._once("tenant.suspend", {})
+        if new.get("erased"):
+            self._live.call("tenant.suspend", {"reopen": True})
+            time.sleep(TENANT_CHANGE_S)
         if old.get("plan") not in (None, new.get("plan")):
             self._once("tenant.plan", {"plan": old["plan"]})
 

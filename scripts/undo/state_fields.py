@@ -18,7 +18,7 @@ FIELDS = {
     "Exported": _fields(copied="user state ban profile", derived="messages next", omitted="threads account records"),
     "CardShown": _fields(copied="user name avatar locale zone metadata large_avatar guest"),
     "TenantBan": _fields(copied="user until_ms reason", derived="ts_ms"),
-    "TenantState": _fields(copied="plan suspended", omitted="erasing"),
+    "TenantState": _fields(copied="plan suspended", omitted="erasing erased"),
     "StateChanges": _fields(
         copied="chats settings blocked contacts audience status",
         derived="era state_seq unblocked has_more",

@@ -223,7 +223,11 @@ test('an interrupted erasure can be repeated, survives a killed store, and leave
   assert.deepEqual(others, { reports: 1, users: 48 });
   assert.deepEqual(progress.at(-1), await erased);
   for (const tenant of ['by-command', 'by-sdk'])
-    assert.deepEqual(await backendOf(tenant).call('tenant.get'), { type: 'tenant.state', suspended: true });
+    assert.deepEqual(await backendOf(tenant).call('tenant.get'), {
+      type: 'tenant.state',
+      suspended: true,
+      erased: true,
+    });
   assert.match(await succeed(cluster, 'reports'), new RegExp(`^${KEPT}/`));
 
   let left;

@@ -132,6 +132,44 @@ test("a customer's own key changes neither its plan nor its suspension, but susp
   assert.deepEqual(await customer.call('tenant.get'), state);
 });
 
+test('an erased name stays closed to tokens and keys, until the command reopens it', async (t) => {
+  const name = 'org-gone';
+  const tenant = backend.tenant(name);
+  const unused = userOf(name, 'never-came');
+  const create = () => tenant.call('chat.create', { name: 'New customer' });
+  await create();
+  await backend.eraseTenant(name, { confirm: true });
+  await untilResult('denied', () => tenant.call('chats'));
+  await tenant.call('tenant.suspend', { off: true });
+  await tenant.call('tenant.suspend', { erasing: true, off: true });
+  assert.match(server.command('tenant', 'resume', name), /erased: yes/);
+  await backend.eraseTenant(name, { confirm: true });
+  assert.deepEqual(await tenant.call('tenant.get'), { type: 'tenant.state', erased: true });
+
+  for (const call of [create, () => tenant.call('user.set', { user: 'ann' }), () => tenant.call('ping', { as: 'ann' })])
+    await assert.rejects(call(), { name: 'denied', message: /org-gone has been erased/ });
+  await assert.rejects(unused.call('chats'), { name: 'unauthorized', loggedOut: true });
+  assert.equal((await connect(t, name)).greeting.logged_out, true);
+
+  assert.throws(() => server.command('tenant', 'reopen', name), /warning: .* inherits .*nothing was changed/s);
+  assert.doesNotMatch(server.command('tenant', 'reopen', name, '--yes'), /erased: yes/);
+  await server.logged('action=tenant-reopen on=org-gone result=done');
+  await untilResult('chats', () => unused.call('chats'));
+  await create();
+});
+
+test("only a family's key with `erase` reopens a tenant, which is then suspended", async () => {
+  const keyOf = (name, ...args) => new Backend({ url: server.url, key: server.command('key', 'make', name, ...args) });
+  const own = keyOf('closing', '--tenant', 'org-closing', '--rights', 'manage,admin,erase');
+  const weak = keyOf('weak', '--tenant', 'org-*', '--rights', 'manage,admin').tenant('org-closing');
+  const family = backend.tenant('org-closing');
+  await assert.rejects(weak.call('tenant.suspend', { close: true }), { name: 'denied' });
+  assert.equal((await own.call('tenant.suspend', { close: true })).erased, true);
+  for (const key of [own, weak]) await assert.rejects(key.call('tenant.suspend', { reopen: true }), { name: 'denied' });
+  await assert.rejects(family.call('tenant.suspend', { reopen: true, off: true }), { name: 'invalid' });
+  assert.deepEqual(await family.call('tenant.suspend', { reopen: true }), { type: 'tenant.state', suspended: true });
+});
+
 test("a plan overrides the family but not the tenant's section, also in open sessions", async (t) => {
   const session = await connect(t, 'org-plan');
   const create = () => session.call('chat.create', { name: 'Chat' });

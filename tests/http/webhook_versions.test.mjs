@@ -168,6 +168,7 @@ const ERASURES = {
 for (const [method, erase] of Object.entries(ERASURES))
   test(`a tenant's erasure by the ${method} deletes a non-member's versions, also in a deleted chat`, async (t) => {
     const key = server.command('key', 'make', method.toLowerCase(), '--rights', 'read,send,manage,erase,admin,as');
+    server.command('tenant', 'reopen', 'default', '--yes'); // the previous erasure has closed it
     await server.restart();
     const sdk = new Backend({ url: `http://127.0.0.1:${server.port}`, key });
     isDown = true;

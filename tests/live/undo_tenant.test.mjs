@@ -136,8 +136,14 @@ test('an erased tenant returns under a new name, also after an interruption', as
 });
 
 test('it returns under its old name, and a repeated run keeps later changes', async () => {
+  await trial.call('user.set', { tenant: 'org-stranger', user: 'gil' });
+  const mistyped = await undo(command('org-stranger', 'org-1', 'mistyped'), live, trial);
+  assert.match(mistyped.stderr, /another tenant that has been erased/);
+  assert.equal((await live.call('tenant.get', { tenant: 'org-1' })).erased, true);
+
   const first = await undo(command('org-1', 'org-1'), live, trial);
   await assertRestored('org-1', first);
+  assert.deepEqual(await live.call('tenant.get', { tenant: 'org-1' }), { type: 'tenant.state' });
   assert.match(first.stderr, /^bob: left out the message that a draft replies to$/m);
   assert.doesNotMatch(first.stderr, /the field/);
   const call = within(live, 'org-1');

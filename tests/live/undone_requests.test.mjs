@@ -52,7 +52,7 @@ const LISTED = {
     fields: 'user until_ms reason off delete_messages delete_until_ms',
     sample: () => ({ user: 'eve', delete_messages: true }),
   },
-  'tenant.suspend': { fields: 'off erasing', sample: () => ({}) },
+  'tenant.suspend': { fields: 'off erasing close reopen', sample: () => ({}) },
   'user.erase': { fields: 'user', sample: () => ({ user: 'cat' }), lines: 'user.revoke user.erase' },
 };
 

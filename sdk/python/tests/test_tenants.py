@@ -119,13 +119,24 @@ def test_an_erasure_lifts_only_its_own_suspension(site, connect, family, request
     assert "tenant_suspend(erasing=True, off=True)" in caplog.text
     assert tenant.tenant_suspend() == {"type": "tenant.state", "suspended": True, "erasing": True}
     backend.erase_tenant(name, confirm=True)
-    assert tenant.tenant_get() == {"type": "tenant.state", "suspended": True}
+    assert tenant.tenant_get() == {"type": "tenant.state", "suspended": True, "erased": True}
 
 
-def test_a_server_that_cannot_suspend_still_erases(site, connect, request):
+def test_a_server_that_cannot_suspend_still_erases(site, connect, request, caplog):
     proxy = Proxy(forward, {"type": "error", "name": "invalid"}, forward)
-    connect(proxy, url=site.url, key=site.family).erase_tenant(f"org-old-{request.node.callspec.id}", confirm=True)
+    backend = connect(proxy, url=site.url, key=site.family)
+    assert backend.erase_tenant(f"org-old-{request.node.callspec.id}", confirm=True)["users"] == 1  # the app user
     assert [sent.url.path for sent in proxy.requests].count("/v1/tenant.suspend") == 1
+    assert "its name still works" in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("features", "last"), [([], {"erasing": True, "off": True}), (["close_tenants"], {"close": True})]
+)
+def test_an_erasure_closes_the_name_if_the_server_can(connect, features, last):
+    proxy = Proxy({"type": "pong", "key_user": "app", "key_features": features}, {})
+    connect(proxy).erase_tenant("org-1", confirm=True)
+    assert proxy.bodies[-1] == last | {"tenant": "org-1", "strict": True}
 
 
 @pytest.mark.parametrize("features", [[], ["erase_chats"]])

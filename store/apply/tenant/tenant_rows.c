@@ -87,7 +87,8 @@ bool store_tenant_rows_validate_set(const Mesh__Msg *msg)
 {
     const Mesh__TenantSet *set = msg->tenant_set;
     return mesh_tenant_valid(set->name) && (set->plan[0] == '\0' || mesh_tenant_valid(set->plan)) &&
-           (unsigned)set->suspended <= MESH__SWITCH__SWITCH_OFF && (unsigned)set->erasing <= MESH__SWITCH__SWITCH_OFF;
+           (unsigned)set->suspended <= MESH__SWITCH__SWITCH_OFF && (unsigned)set->erasing <= MESH__SWITCH__SWITCH_OFF &&
+           (unsigned)set->erased <= MESH__SWITCH__SWITCH_OFF;
 }
 
 bool store_tenant_rows_validate_diff(const Mesh__Msg *msg)

@@ -45,6 +45,24 @@ static size_t copy(const mesh_tenant_table *from, mesh_tenant_table *to)
     return changes;
 }
 
+TEST(erased_tenant_keeps_its_row_and_is_copied)
+{
+    mesh_tenant_table *table = mesh_tenant_table_new(&key), *other = mesh_tenant_table_new(&key);
+    uint32_t bucket;
+    Mesh__TenantSet set = MESH__TENANT_SET__INIT;
+    set.name = (char *)"gone";
+    for (uint64_t version = 1; version <= 2; version++) {
+        set.erased = version == 1 ? MESH__SWITCH__SWITCH_ON : MESH__SWITCH__SWITCH_OFF;
+        assert_int_equal(mesh_tenant_table_set(table, &set, &bucket), MESH_OK);
+        mesh_tenant_table_set_version(table, 1, version);
+        assert_int_equal(copy(table, other), 1);
+        assert_int_equal(mesh_tenant_table_is_suspended(other, "gone/ann"), version == 1);
+    }
+    assert_null(mesh_tenant_table_get(other, "gone"));
+    mesh_tenant_table_destroy(&table);
+    mesh_tenant_table_destroy(&other);
+}
+
 TEST(full_table_is_copied_and_rejects_only_new_rows)
 {
     mesh_tenant_table *table = mesh_tenant_table_new(&key), *other = mesh_tenant_table_new(&key);

@@ -16,6 +16,7 @@ const POLL_MS = 200;
 // The erasure continues without a suspension after these errors: the server's tenant table is full, or the key lacks a
 // permission that a later request reports if it matters.
 const CANNOT_SUSPEND = ['invalid', 'denied'];
+const CLOSING_NEEDS = 'closing it needs a finalized server of 2.1 or later, with room in its tenant table';
 
 /** @type {[kind: 'chats' | 'reports' | 'users', list: string][]} In the order of their removal. */
 const KINDS = [
@@ -82,8 +83,10 @@ async function runSuspended(name, requester, onProgress) {
       if (!CANNOT_SUSPEND.includes(error?.name)) throw error;
       suspends = false;
     });
-    const counts = await runRounds(name, pong, requester, onProgress);
-    if (suspends) await requester.ask('tenant.suspend', { erasing: true, off: true });
+    const counts = await runRounds(name, { ...pong, suspends }, requester, onProgress);
+    const closes = suspends && pong.keyFeatures?.includes('close_tenants');
+    if (suspends) await requester.ask('tenant.suspend', closes ? { close: true } : { erasing: true, off: true });
+    if (!closes) warn(`${name} is erased, but its name still works; ${CLOSING_NEEDS}`);
     return counts;
   } catch (error) {
     if (!suspends) throw error;
@@ -94,15 +97,21 @@ async function runSuspended(name, requester, onProgress) {
   }
 }
 
-/** @param {string} name @param {Fields} pong @param {Requester} requester @param {Options['onProgress']} onProgress */
-async function runRounds(name, { keyUser, keyFeatures }, { ask, pause }, onProgress) {
+/**
+ * @param {string} name
+ * @param {Fields} server The fields of `pong`, and whether the erasure `suspends` the tenant.
+ * @param {Requester} requester
+ * @param {Options['onProgress']} onProgress
+ */
+async function runRounds(name, { keyUser, keyFeatures, suspends }, { ask, pause }, onProgress) {
   const erase = keyFeatures?.includes('erase_chats'); // otherwise no chat has pending webhook versions
+  const appUser = !suspends && keyFeatures?.includes('app_user'); // the erasure's suspension implies it
   /** @type {Record<string, (items: Fields[]) => Promise<void>>} */
   const remove = {
     chats: (chats) => all(chats.map(({ chat }) => ask('chat.delete', { chat, ...(erase && { erase }) }))),
     reports: (reports) => all(reports.map(({ chat, seq }) => ask('report.resolve', { chat, seq }))),
     async users(users) {
-      await all(users.map(({ user }) => ask('user.erase', { user })));
+      await all(users.map(({ user }) => ask('user.erase', { user, ...(appUser && { appUser }) })));
       for (const { user } of users) while (!(await ask('user.erased', { user })).done) await pause(POLL_MS);
     },
   };

@@ -185,7 +185,8 @@ export declare class Backend<M extends Metadata = Metadata> {
   resolveReports(user: string, options?: CallOptions): Promise<number>;
   /**
    * Erases all chats, users and files of a tenant. Stop issuing its tokens first. After a failure, repeat the call. The
-   * key needs the permissions `read`, `manage`, `erase` and `admin`. The tenant is suspended until a call finishes.
+   * key needs the permissions `read`, `manage`, `erase` and `admin`. The tenant is suspended until a call finishes,
+   * and its name then stays closed.
    */
   eraseTenant(name: string, options: EraseTenantOptions): Promise<EraseTenantProgress>;
   /**

@@ -65,7 +65,7 @@ class Backend(Requests):
     def erase_tenant(self, name: str, *, confirm: bool, on_progress: OnProgress | None = None) -> EraseTenantProgress:
         """Erases all chats, users and files of a tenant. Stop issuing its tokens first. Repeat it after a failure.
 
-        The tenant is suspended until a call finishes.
+        The tenant is suspended until a call finishes, and its name then stays closed.
 
         Args:
             name: The tenant. The key needs the permissions `read`, `manage`, `erase` and `admin` in it.

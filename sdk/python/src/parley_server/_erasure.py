@@ -14,6 +14,7 @@ _POLL_S = 0.2
 # The erasure continues without a suspension after these errors: the server's tenant table is full, or the key lacks a
 # permission that a later request reports if it matters.
 _CANNOT_SUSPEND = ("invalid", "denied")
+_CLOSING_NEEDS = "closing it needs a finalized server of 2.1 or later, with room in its tenant table"
 
 _Kind = Literal["chats", "reports", "users"]
 
@@ -88,25 +89,32 @@ async def erase_tenant(transport: Transport, confirm: bool, on_progress: OnProgr
     suspends = True  # also while the result is unknown
     try:
         suspends = await _suspend(transport)
-        counts = await _run_rounds(transport, pong, on_progress)
+        counts = await _run_rounds(transport, pong, suspends, on_progress)
+        closes = suspends and "close_tenants" in pong.get("key_features", ())
         if suspends:
-            await _ask(transport, "tenant.suspend", {"erasing": True, "off": True})
+            await _ask(transport, "tenant.suspend", {"close": True} if closes else {"erasing": True, "off": True})
     except BaseException as error:
         if suspends:
             _explain_suspension(transport, error)
         raise
+    if not closes:
+        message = f"{transport.tenant} is erased, but its name still works; {_CLOSING_NEEDS}"
+        logging.getLogger("parley_server").warning(message)
     return counts
 
 
-async def _run_rounds(transport: Transport, pong: Fields, on_progress: OnProgress | None) -> EraseTenantProgress:
+async def _run_rounds(
+    transport: Transport, pong: Fields, suspends: bool, on_progress: OnProgress | None
+) -> EraseTenantProgress:
     key_user = pong["key_user"]
     erases_chats = "erase_chats" in pong.get("key_features", ())  # otherwise no chat has pending webhook versions
+    names_app_user = not suspends and "app_user" in pong.get("key_features", ())  # the suspension implies it
     counts = EraseTenantProgress(chats=0, reports=0, users=0)
     for round in range(_ROUNDS_MAX):
         before = counts.copy()
         for kind, (type, _, _) in _KINDS.items():
             fields: Fields = {"include_erased": True} if kind == "users" and round == 0 else {}
-            options: Fields = {}
+            options: Fields = {"app_user": True} if kind == "users" and names_app_user else {}
             if kind == "chats" and erases_chats:
                 fields, options = {"include_erasable": True}, {"erase": True}
             after = ""
