@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "command/node/args.h"
+#include "command/operator/key_user.h"
 #include "command/operator/user.h"
 #include "mesh/base/id.h"
 #include "mesh/os/loop.h"
@@ -81,10 +82,11 @@ static int run(const char *what, const char *dir, const char *tenant, char *user
 
 int cmd_user_run(int argc, char **argv)
 {
-    const char *dir = "data", *user = NULL, *tenant = "default", *to = NULL, *what = "";
+    const char *dir = "data", *user = NULL, *tenant = "default", *to = NULL, *app = NULL, *what = "";
     const cmd_option options[] = {
         { "user", "USER", "user to export or erase (required)", &user },
         { "to", "FILE", "export: output file, which must not exist yet", &to },
+        { "app", NULL, "USER is the user of an API key, and not a person with that ID", &app },
         { "tenant", "TENANT", "tenant that the user belongs to (default: default)", &tenant },
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { 0 },
@@ -115,6 +117,9 @@ int cmd_user_run(int argc, char **argv)
     }
     if (mesh_qid_make(tenant, user, &id) != MESH_OK) {
         return cmd_args_fail("invalid user ID '%s' or invalid tenant '%s'", user, tenant);
+    }
+    if (app == NULL && !cmd_key_user_check_person(dir, id.s)) {
+        return 1;
     }
     return run(what, dir, tenant, id.s, to);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "edge/api/export_walk.h"
+#include "edge/handler/app_user.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
@@ -236,10 +237,14 @@ void edge_export_take(const edge_ctx *ctx, const Client__UserExport *request)
                                          : edge_field_check_user(ctx, "user", request->user));
         return;
     }
+    const char *user = edge_upstream_qualify_user(ctx, request->user);
+    if (edge_app_user_rejects(ctx, "user", user)) {
+        return;
+    }
     edge_read_series *series = edge_read_series_new(&type);
     export_page *e = edge_read_series_state(series);
     *e = (export_page){ .series = series, .arena = edge_read_series_arena(series), .at = at };
-    e->user = mesh_arena_strdup(e->arena, edge_upstream_qualify_user(ctx, request->user));
+    e->user = mesh_arena_strdup(e->arena, user);
     client__exported__init(&e->page);
     Mesh__Msg msg;
     const Mesh__Msg__BodyCase answer = build_read(ctx, e, &at, &msg);

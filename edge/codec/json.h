@@ -26,7 +26,7 @@ typedef struct edge_json_error {
 /* The user that an API key request acts as, from the fields `as`, `as_name` and `tenant`. Each is NULL if absent. */
 typedef struct edge_json_as {
     const char *user, *name, *tenant;
-    bool moderated; /* the field `moderated` */
+    bool moderated, app_user; /* the fields of these names */
     /* The caller sets this if the request has a credential. Otherwise `tenant` is an ordinary field, which only some
      * request types have. */
     bool reads_tenant;

@@ -114,6 +114,7 @@ static const ProtobufCFieldDescriptor *find_field(const ProtobufCMessageDescript
     static const ProtobufCFieldDescriptor common[] = {
         { .name = "strict", .label = PROTOBUF_C_LABEL_NONE, .type = PROTOBUF_C_TYPE_BOOL },
         { .name = "moderated", .label = PROTOBUF_C_LABEL_NONE, .type = PROTOBUF_C_TYPE_BOOL },
+        { .name = "app_user", .label = PROTOBUF_C_LABEL_NONE, .type = PROTOBUF_C_TYPE_BOOL },
         { .name = "client_msg_id", .label = PROTOBUF_C_LABEL_NONE, .type = PROTOBUF_C_TYPE_STRING },
     };
     for (size_t i = 0; i < sizeof common / sizeof *common; i++) {

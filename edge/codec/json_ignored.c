@@ -23,7 +23,8 @@ void edge_json_ignored_add(edge_json_ignored *ignored, const char *prefix, const
 /* Returns true for the top-level fields that any HTTP request may have, whatever its type. */
 static bool is_common(const char *key)
 {
-    static const char *const names[] = { "type", "id", "as", "as_name", "moderated", "strict", "client_msg_id" };
+    static const char *const names[] = { "type",      "id",       "as",     "as_name",
+                                         "moderated", "app_user", "strict", "client_msg_id" };
     size_t i = 0;
     while (i < sizeof names / sizeof *names && strcmp(names[i], key) != 0) {
         i++;

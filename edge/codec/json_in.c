@@ -384,14 +384,18 @@ static json_t *load(mesh_slice line, edge_json_error *error)
     return root;
 }
 
+static bool read_flag(reader *r, const json_t *root, const char *key, bool *flag_p)
+{
+    const json_t *value = json_object_get(root, key);
+    *flag_p = json_is_true(value);
+    return value == NULL || json_is_null(value) || json_is_boolean(value) ||
+           refuse(r->error, FAULT_MALFORMED, "%s must be true or false", key);
+}
+
 static bool read_identity(reader *r, const json_t *root, edge_json_as *as)
 {
-    const json_t *moderated = json_object_get(root, "moderated");
-    if (moderated != NULL && !json_is_null(moderated) && !json_is_boolean(moderated)) {
-        return refuse(r->error, FAULT_MALFORMED, "moderated must be true or false");
-    }
-    as->moderated = json_is_true(moderated);
-    return read_as(r, root, "as", &as->user) && read_as(r, root, "as_name", &as->name) &&
+    return read_flag(r, root, "moderated", &as->moderated) && read_flag(r, root, "app_user", &as->app_user) &&
+           read_as(r, root, "as", &as->user) && read_as(r, root, "as_name", &as->name) &&
            (!as->reads_tenant || read_as(r, root, "tenant", &as->tenant));
 }
 

@@ -190,13 +190,14 @@ static const char HEAD[] =
 #define RETRY_AFTER "\"headers\":{\"Retry-After\":{\"schema\":{\"type\":\"integer\"}}}"
 #define USER_ID "\"type\":\"string\",\"pattern\":\"^[!-~]{1,255}$\""
 #define ABOUT_TENANT "\"description\":\"The tenant to act in. It must be one that the credential is for.\""
-/* JSON Schema of the fields `as`, `as_name`, `tenant` and `moderated`, with which an API key acts as another user. */
+/* JSON Schema of the fields with which an API key acts as another user. */
 static const char AS[] =
     "\"As\":{\"x-go-name\":\"AsFields\","
     "\"type\":\"object\",\"description\":\"These fields require an API key.\",\"properties\":{"
     "\"as\":{" USER_ID ",\"description\":\"The user to act as. Defaults to the key's own user.\"},"
     "\"as_name\":{\"type\":\"string\",\"minLength\":1,\"description\":\"The sender name to show on the message.\"},"
     "\"tenant\":{\"type\":\"string\"," ABOUT_TENANT "},"
+    "\"app_user\":{\"type\":\"boolean\",\"description\":\"Allows the request to name an API key's own user.\"},"
     "\"moderated\":{\"type\":\"boolean\",\"description\":\"Applies the moderation webhook and the user's ban.\"}}}";
 #define ABOUT_STRICT                                                                                                   \
     "\"description\":\"If false, unknown fields are ignored. By default, a request that has one is rejected.\""

@@ -78,6 +78,7 @@ typedef struct edge_http_session {
     bool as_name;                        /* the session's name is from the field `as_name` */
     bool imports;                        /* the request imports a change, for which its author does not pay */
     bool as_other;                       /* an API key acts for a user other than its own */
+    bool app_user;                       /* the request may name an API key's user: edge/handler/app_user.h */
     bool as_guest;                       /* a `moderated` request acts for a user who is marked as a guest */
     bool of_family;                      /* the request's API key is that of a tenant family */
     char *erase;                         /* user to erase at erase_at, or NULL: edge/api/api_users.h */

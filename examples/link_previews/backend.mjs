@@ -35,9 +35,10 @@ async function updatePreview(tenant, chat, event) {
     metadataOnly: true,
     metadataPatch: { link_preview: preview ?? null },
   };
+  const author = { as: event.sender, appUser: true }; // the sender may be a bot
   // This fails unless the key covers the event's tenant. The key's own tenant may have another chat with this ID.
   const clientMsgId = `preview-${event.messageId}`;
-  await backend.tenant(tenant).call('message.edit', { ...edit, as: event.sender, clientMsgId });
+  await backend.tenant(tenant).call('message.edit', { ...edit, ...author, clientMsgId });
 }
 
 function handleEvents({ tenant, chat, events }) {

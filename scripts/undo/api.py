@@ -40,6 +40,7 @@ class Api:
         self.url = url.rstrip("/")
         self._key = key
         self.tenant: str | None = None
+        self._names_app_users = False  # set once the server asks for it, because a server of 2.0 rejects the field
         frame = self._post("chat.list", {"limit": 1})
         if frame.get("name") == "invalid" and frame.get("message", "").startswith("tenant:"):
             self.tenant = tenant
@@ -58,6 +59,9 @@ class Api:
         fields = {name: value for name, value in fields.items() if value is not None}
         deadline = time.monotonic() + RETRY_S
         while (frame := self._post(type, fields))["type"] == "error":
+            if frame["name"] == "denied" and "Set app_user" in frame.get("message", "") and not self._names_app_users:
+                self._names_app_users = True  # the IDs come from the cluster's own data
+                continue
             if frame["name"] not in ("busy", "unavailable", "rate_limited") or time.monotonic() > deadline:
                 raise Rejected(type, frame)
             time.sleep(min(frame.get("after_ms", 200) / 1000, 10))
@@ -107,6 +111,8 @@ class Api:
     def _post(self, type: str, fields: Json) -> Json:
         if self.tenant:
             fields = fields | {"tenant": self.tenant}
+        if self._names_app_users:
+            fields = fields | {"app_user": True}
         request = Request(f"{self.url}/v1/{type}", json.dumps(fields, ensure_ascii=False).encode())
         request.add_header("Content-Type", "application/json")
         request.add_unredirected_header("Authorization", f"Bearer {self._key}")

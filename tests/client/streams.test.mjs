@@ -22,6 +22,13 @@ before(async () => {
 afterEach(() => Promise.all(clients.splice(0).map((client) => client.close())));
 after(() => real.stop());
 
+test('every request of a stream keeps appUser', async () => {
+  const message = { as: 'app', appUser: true, to: 'flagged', clientMsgId: 'flagged' };
+  await reader.stream(message, []);
+  const { chat } = await reader.stream(message, ['new'], { restart: true });
+  assert.equal((await reader.call('history', { chat, messagesOnly: true })).messages.at(-1).body, 'new');
+});
+
 async function enter(user, options) {
   clients.push(await real.enter(user, options));
   return clients.at(-1);

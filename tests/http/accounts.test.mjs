@@ -139,7 +139,10 @@ describe('tokens and account management', { concurrency: true }, () => {
     // An ID that the backend chose may contain capital letters, and logging in with it must work.
     await post('user.set', { user: 'Ina' }, admin, at);
     assert.deepEqual([await set('Ina', 'with a capital'), await enter('Ina', 'with a capital')], [200, [200, 'Ina']]);
-    assert.equal(await set('app', 'not for the app'), 400);
+    assert.equal(await set('app', 'not for the app'), 403);
+    const forApp = { as: 'app', app_user: true, new_password: 'not for the app' };
+    assert.equal((await post('account.password', forApp, admin, at)).status, 400);
+    assert.equal((await post('account.logout', { all: true }, admin, at)).status, 403);
     assert.equal((await post('account.delete', { as: 'ann' }, admin, at)).type, 'done');
     assert.deepEqual(
       [

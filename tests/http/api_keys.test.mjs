@@ -196,20 +196,81 @@ test('forwarding needs both the read and the send permission', async () => {
   const forward = { to: 'eve', client_msg_id: 'f-2', forward: { chat, seq } };
   for (const [key, fields, right] of [
     [keys.bot, forward, 'read'],
-    [keys.reader, { ...forward, as: 'shop' }, 'send'],
-    [keys.all, { ...forward, as: 'shop', ts_ms: Date.UTC(2019, 0, 1) }, 'import'],
+    [keys.reader, { ...forward, as: 'shop', app_user: true }, 'send'],
+    [keys.all, { ...forward, as: 'shop', app_user: true, ts_ms: Date.UTC(2019, 0, 1) }, 'import'],
   ]) {
     const { status, message } = await call(key, 'send', fields);
     assert.deepEqual([status, message], [403, `This API key lacks the \`${right}\` permission.`]);
   }
-  await callOk(keys.all, 'profile', { as: 'shop', name: 'The shop' });
-  const ack = await callOk(keys.all, 'send', { ...forward, as: 'shop' });
+  await callOk(keys.all, 'profile', { as: 'shop', app_user: true, name: 'The shop' });
+  const ack = await callOk(keys.all, 'send', { ...forward, as: 'shop', app_user: true });
   const { messages } = await callOk(keys.reader, 'history', undefined, `?as=eve&chat=${encodeURIComponent(ack.chat)}`);
   assert.ok(!ack.dup);
   assert.deepEqual(
     messages.map(({ sender_name, body }) => [sender_name, body]),
     [['The shop', 'my address']],
   );
+});
+
+test("a request names a key's user only with app_user, also after the key's revocation", async () => {
+  const key = command('make', 'gdpr', '--rights', 'read,send,import,as,users,export,erase');
+  command('make', 'retired', '--rights', 'send', '--user', 'old-bot');
+  command('revoke', 'retired');
+  await reload();
+  const { chat } = await callOk(keys.bot, 'send', { to: 'ann', client_msg_id: 'named', body: 'Your code is 1234' });
+  const old = { client_msg_id: 'old', ts_ms: Date.UTC(2019, 0, 1), body: 'old' };
+  for (const user of ['app', 'shop', 'old-bot']) {
+    for (const [type, fields] of [
+      ['chats', { as: user }],
+      ['chats', { as: user, app_user: false }],
+      [`chats?as=${user}`],
+      ['chat.import', { chat, as: 'ann', messages: [old, { ...old, as: user }] }],
+      ['account.logout', { as: user, all: true }],
+      ...['user.export', 'user.erase', 'user.ban'].map((type) => [type, { user }]),
+    ]) {
+      const { name, message } = await call(key, type, fields);
+      assert.equal(name, 'denied', `${type} for ${user}`);
+      assert.match(message, RegExp(`: ${user} is the user of an API key. Set app_user`));
+    }
+  }
+  const { messages } = await callOk(key, `history?as=shop&app_user=true&chat=${encodeURIComponent(chat)}`);
+  assert.equal(messages.at(-1).body, 'Your code is 1234');
+  assert.equal((await call(key, 'chats', { as: 'shop', app_user: 'true' })).name, 'malformed');
+  await callOk(key, 'user.set', { user: 'old-bot', name: 'Old bot' });
+  await callOk(key, 'user.ban', { user: 'old-bot', off: true, app_user: true });
+  await callOk(key, 'user.export', { user: 'shop', app_user: true });
+
+  const exporting = ['user', 'export', '--user', 'shop', '--to', join(server.data, 'shop.jsonl')];
+  for (const args of [exporting, ['user', 'erase', '--user', 'shop']])
+    assert.throws(() => server.command(...args), /shop is the user of an API key. Pass --app/);
+  server.command(...exporting, '--app');
+  await callOk(key, 'user.erase', { user: 'old-bot', app_user: true });
+  command('revoke', 'gdpr');
+});
+
+test('`key make --user` refuses an ID that is in use, but works for a rotation, a bot, and offline', async (t) => {
+  const own = await startServer({ settings: { CLUSTER_TENANTS: 'default org-*' } });
+  t.after(() => own.stop());
+  const make = (name, user, ...args) => own.command('key', 'make', name, '--rights', 'send', '--user', user, ...args);
+  const ann = own.token('ann', { tenant: 'org-2' });
+  const send = async (token, to) => (await own.call(token, 'send', { to, client_msg_id: to, body: 'hi' })).status;
+  await own.call(ann, 'profile', { name: 'Ann' });
+  await send(ann, 'bob');
+  await own.until('Bob has the chat', async () => {
+    return (await own.call(own.token('bob', { tenant: 'org-2' }), 'chats')).frame.chats;
+  });
+  for (const user of ['ann', 'bob'])
+    for (const tenant of ['org-2', 'org-*'])
+      assert.throws(() => make('mistake', user, '--tenant', tenant), RegExp(`ID ${user} is in use in tenant org-2`));
+  assert.equal(own.command('key', 'list'), '');
+  make('namesake', 'ann');
+  make('bot', 'bob', '--tenant', 'org-*', '--app');
+  own.command('key', 'revoke', 'bot');
+  make('rotated', 'bob', '--tenant', 'org-*');
+  assert.equal(await send(ann, 'cat'), 200);
+
+  await own.kill('SIGTERM');
+  assert.match(make('offline', 'helper'), /^parley_offline_/);
 });
 
 test('the secret of an API key appears in no file or log', () => {
@@ -279,9 +340,10 @@ test('SIGHUP applies a revocation, and an invalid key file is ignored', async ()
   await reload();
   assert.equal((await call(old, 'chats')).status, 401);
   const text = readFileSync(file, 'utf8');
+  const next = text.split('\n').length;
   for (const [broken, reason] of [
-    [`${text}nonsense\n`, /line 6 is not in the format/],
-    [text + text, /line 7 is not in the format/],
+    [`${text}nonsense\n`, RegExp(`line ${next} is not in the format`)],
+    [text + text, RegExp(`line ${next + 1} is not in the format`)],
     ['x'.repeat(131073), /more than 100 keys/],
   ]) {
     writeFileSync(file, broken);

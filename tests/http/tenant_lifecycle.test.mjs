@@ -158,6 +158,13 @@ test('an erased name stays closed to tokens and keys, until the command reopens 
   await create();
 });
 
+test("a tenant's erasure erases the app user at once, without app_user", async () => {
+  const tenant = backend.tenant('org-listed');
+  await assert.rejects(tenant.call('user.erase', { user: 'app' }), { name: 'denied' });
+  await tenant.call('tenant.suspend', { erasing: true });
+  await tenant.call('user.erase', { user: 'app' });
+});
+
 test("only a family's key with `erase` reopens a tenant, which is then suspended", async () => {
   const keyOf = (name, ...args) => new Backend({ url: server.url, key: server.command('key', 'make', name, ...args) });
   const own = keyOf('closing', '--tenant', 'org-closing', '--rights', 'manage,admin,erase');

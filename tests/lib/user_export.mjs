@@ -48,6 +48,9 @@ export function readExport(file) {
   return { state, profile: cards[0], ban: bans[0]?.bans[0], threads, ...recordsOf(pages), messages };
 }
 
+// Returns the fields of `user.export` that name the user.
+export const exportOf = (user) => ({ user, ...(user === 'app' && { app_user: true }) });
+
 // The backend of one tenant. Its API key has every permission and acts as the user `app`.
 export class Backend {
   /** @param {import('./cluster.mjs').Cluster} cluster */
@@ -69,7 +72,7 @@ export class Backend {
   /** @returns {Promise<Export>} */
   async exportByHttp(user) {
     const pages = [];
-    do pages.push(await this.call('user.export', { user, after: pages.at(-1)?.next }));
+    do pages.push(await this.call('user.export', { ...exportOf(user), after: pages.at(-1)?.next }));
     while (pages.at(-1).next);
     const { profile, ban, threads } = pages.findLast(({ state }) => state);
     const all = (field) => pages.flatMap((page) => page[field] ?? []);
@@ -80,7 +83,8 @@ export class Backend {
   // Returns a new file name, and the arguments of the command that exports to it.
   exportCommand(user) {
     const file = join(this.cluster.data, `${randomUUID()}.jsonl`);
-    return { file, args: ['user', 'export', '--user', user, '--tenant', this.tenant, '--to', file] };
+    const app = user === 'app' ? ['--app'] : [];
+    return { file, args: ['user', 'export', '--user', user, ...app, '--tenant', this.tenant, '--to', file] };
   }
 
   /** @returns {Promise<Export>} */
@@ -98,7 +102,8 @@ export class Backend {
     const textsOf = ({ messages }) => messages.flatMap(({ body }) => body ?? []).sort();
     let expected, actual;
     const agree = async () => {
-      if ((await callApi(this.cluster, this.key, 'user.export', { user })).frame.name === 'no_such_user') return false;
+      if ((await callApi(this.cluster, this.key, 'user.export', exportOf(user))).frame.name === 'no_such_user')
+        return false;
       expected = await this.exportByHttp(user);
       actual = await this.exportByCommand(user);
       return textsOf(expected).length >= texts.length && isDeepStrictEqual(expected, await this.exportByHttp(user));

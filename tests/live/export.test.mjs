@@ -9,7 +9,7 @@ import { callApi } from '../lib/api.mjs';
 import { Cluster, parley, run, until } from '../lib/cluster.mjs';
 import { offload, UNLIMITED } from '../lib/cold.mjs';
 import { sized } from '../lib/size.mjs';
-import { Backend, exportedUsers, readExport } from '../lib/user_export.mjs';
+import { Backend, exportedUsers, readExport, exportOf } from '../lib/user_export.mjs';
 
 process.env.PARLEY_CLUSTER_TENANTS = 'default shop'; // for the nodes and the commands
 
@@ -42,7 +42,7 @@ function assertIncomplete({ status, stdout, stderr }) {
 // Checks that neither export ends while a part of the data is unreadable, and that both continue after repair().
 async function assertExportsWait(user, whole, repair) {
   const [waiting, ended] = [startExport(user), startExport(user)];
-  const page = (after) => callApi(cluster, backend.key, 'user.export', { user, after }, { retry: false });
+  const page = (after) => callApi(cluster, backend.key, 'user.export', { ...exportOf(user), after }, { retry: false });
   let response = { frame: { next: '' } };
   do {
     assert.notEqual(response.frame.next, undefined, 'the export ended');

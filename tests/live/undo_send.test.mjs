@@ -42,6 +42,12 @@ describe('undo send', () => {
     );
   });
 
+  test("a line may name an API key's user", async () => {
+    const sent = await undo(['send', write({ type: 'block', request: { as: 'app', user: 'pest' } })], live);
+    assert.deepEqual([sent.status, results(sent)], [0, ['sent']], sent.stdout);
+    assert.deepEqual((await live.call('blocks', {})).users, ['pest']);
+  });
+
   test('a ban that was lifted or has ended does not return, but its removal does', async () => {
     const { chat } = await live.call('chat.create', { members: ['cat', 'eve'] });
     await live.call('user.ban', { user: 'dan' });

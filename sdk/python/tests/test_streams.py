@@ -119,6 +119,13 @@ def test_a_second_writer_conflicts_unless_it_restarts(connect, backend, chat, st
     assert summary(stored(sent["seq"])) == ("new", "finished")
 
 
+def test_every_request_of_a_stream_keeps_app_user(connect, chat, stored):
+    client, message = connect(), {"chat": chat, "client_msg_id": "re", "as_": "app", "app_user": True}
+    client.stream([], **message)
+    sent = client.stream(["new"], restart=True, **message)
+    assert summary(stored(sent["seq"])) == ("new", "finished")
+
+
 def test_a_restart_replaces_a_finished_reply_that_is_empty(connect, chat, stored):
     client, message = connect(), {"chat": chat, "client_msg_id": "re", "as_": "ann", "moderated": True}
     client.stream([], **message)

@@ -198,7 +198,8 @@ export class Backend {
     for (const field of ['body', 'stream'])
       if (message[field] !== undefined) throw new TypeError(`${field}: not allowed in a streamed message`);
     checkScope('stream', message);
-    const reader = { ...(message.as && { as: message.as }), ...(message.tenant && { tenant: message.tenant }) };
+    const { as, tenant, appUser = message.app_user } = message;
+    const reader = { ...(as && { as }), ...(tenant && { tenant }), ...(appUser && { appUser }) };
     const actor = { ...reader, ...(message.moderated && { moderated: true }) };
     /** @type {(type: string, fields: Fields, options: CallOptions) => Promise<any>} */
     const call = (type, fields, options) => this.call(type, { ...fields, ...actor }, options);

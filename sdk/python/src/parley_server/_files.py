@@ -25,6 +25,8 @@ class UploadOptions(TypedDict, total=False):
     to: UserId | None
     as_: UserId | None
     """The user who will send the message."""
+    app_user: bool | None
+    """Allows `as_` to be the user of an API key."""
     moderated: bool | None
     """Rejects the upload if that user is banned."""
     name: str | None

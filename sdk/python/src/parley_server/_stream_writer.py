@@ -72,7 +72,7 @@ class Writer:
         return cast(Streamed, self._sent | {"state": state})
 
     async def _ask(self, type: str, **fields: Any) -> Fields:
-        actor = {name: self._message.get(name) for name in ("as", "tenant", "moderated")}
+        actor = {name: self._message.get(name) for name in ("as", "tenant", "app_user", "moderated")}
         place = fields_of({"chat": self._sent["chat"], "seq": self._sent["seq"], **actor})
         identity = {"message_id": self._sent.get("message_id")}
         return await self._transport.request(type, place | identity | fields)
@@ -105,7 +105,7 @@ class Writer:
     async def _read(self) -> Fields:
         """Returns the message, or nothing if it may not be read."""
         seq = self._sent["seq"]
-        reader = {name: self._message.get(name) for name in ("as", "tenant")}
+        reader = {name: self._message.get(name) for name in ("as", "tenant", "app_user")}
         fields = fields_of({"chat": self._sent["chat"], "around": seq, "limit": 1, **reader})
         try:
             page = await self._transport.request("history", fields)

@@ -35,6 +35,17 @@ def test_a_changed_mapping_does_not_copy_a_direct_chat(site, run, tmp_path):
     assert set(site.roles(site.direct())) == {"UA", "UB"}
 
 
+def test_only_the_mapping_makes_a_user_the_app_user(site, run, tmp_path):
+    export = workspace([say(1, "app", "hello")], members=["UA", "app"])
+    export["users.json"].append({"id": "app", "profile": {"real_name": "A. P. Peters"}})
+    assert "the user app of the export has the ID of an API key's user" in run("slack", export, status=1).err
+    assert not list(site.items("chat.list"))
+    assert "Peters" not in str(list(site.items("user.list")))
+    (mapping := tmp_path / "map.csv").write_text("app,app")
+    run("slack", export, "--user-map", mapping)
+    assert [(message["sender"], message["body"]) for message in site.texts()] == [("app", "hello")]
+
+
 def test_an_older_export_restores_no_access(site, run):
     older = workspace([say(1, "UA", "before")])
     run("slack", older)

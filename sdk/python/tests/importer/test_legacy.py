@@ -6,7 +6,8 @@ from live_server import ROOT
 
 
 def create_as_before(site, chat, owner, members, name):
-    site.request("chat.create", chat=chat, as_=owner, name=name, members=members, metadata={"imported_from": chat})
+    actor = {} if owner == "app" else {"as_": owner}
+    site.request("chat.create", chat=chat, name=name, members=members, metadata={"imported_from": chat}, **actor)
 
 
 @pytest.mark.parametrize("release", ["1.1.0", "1.2.0", "1.3.0", "1.4.0", "1.5.0", "2.0.0"])

@@ -447,7 +447,7 @@ EDGE_TEST(app_user_is_exempt_from_the_user_rate_limit)
     char key[EDGE_API_KEY_MAX + 1];
     make_key(w, key);
     assert_int_equal(count_limited(w, 5000, "", key), 0);
-    assert_int_equal(count_limited(w, 5000, "{\"as\":\"app\"}", key), 0);
+    assert_int_equal(count_limited(w, 5000, "{\"as\":\"app\",\"app_user\":true}", key), 0);
     assert_int_equal(count_limited(w, 600, "{\"as\":\"ann\"}", key), 100);
     mesh_conf *limits = mesh_conf_new();
     assert_int_equal(mesh_conf_set(limits, "edge.tenant_rate", "20"), MESH_OK);

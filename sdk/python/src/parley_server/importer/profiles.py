@@ -19,7 +19,7 @@ def import_profile(target: Target, user: str) -> None:
         profile = {key: value for key, value in profile.items() if key not in card}
     elif "name" in profile:
         with suppress(ParleyError):  # the user is new
-            name = target.request("card", user=user).get("name")
+            name = target.request("card", user=user, as_=user).get("name")  # `as` stops before renaming the app user
             if name not in (None, user, profile["name"], *users.other_names[user]):
                 reason = "this ID existed with another name; if that is another person, use --delete and --user-map"
                 target.stage.report.drop("name", f"{user} was {name}", reason)

@@ -1,5 +1,6 @@
 """The server that receives an import, and what the threads of one run share."""
 
+import re
 import threading
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import CancelledError, ThreadPoolExecutor, as_completed
@@ -13,6 +14,7 @@ from .stage import Stage
 RIGHTS = "read,send,manage,import,as,users,admin"
 
 _OUTAGES = ("offline", "unavailable", "busy", "rate_limited", "disk_full", "unauthorized")
+_APP_USER = re.compile(r"\S+: (\S+) is the user of an API key\. Set app_user")
 
 
 class Skip(Exception):
@@ -62,8 +64,20 @@ class Target:
         try:
             return self.backend.request(type, **fields)
         except ParleyError as error:
+            if self._means_app_user(error):
+                return self.request(type, **fields, app_user=True)
             raise_if_fatal(error)
             raise
+
+    def _means_app_user(self, error: ParleyError) -> bool:
+        """Returns true if the request needs `app_user`. Only the mapping can make a user the app user."""
+        named = _APP_USER.match(error.message) if error.name == "denied" else None
+        if named and named[1] not in self.stage.users.mapped:
+            raise Failure(
+                f"the user {named[1]} of the export has the ID of an API key's user; give that user another ID in "
+                "--user-map, or the same one if it is your bot"
+            ) from None
+        return bool(named)
 
     def attempt(self, what: str, where: str, type: str, **fields: Any) -> Json | None:
         """Sends a request, and reports a rejection."""
@@ -79,6 +93,9 @@ class Target:
                 self.check_running()
                 yield page
         except ParleyError as error:
+            if self._means_app_user(error):
+                yield from self.pages(type, **fields, app_user=True)
+                return
             raise_if_fatal(error)
             raise
 

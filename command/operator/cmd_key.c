@@ -13,6 +13,7 @@
 #include "command/node/audit.h"
 #include "command/node/bundle.h"
 #include "command/node/data.h"
+#include "command/operator/key_user.h"
 #include "edge/auth/api_keys.h"
 #include "mesh/base/alloc.h"
 #include "mesh/base/clock.h"
@@ -23,6 +24,7 @@
 
 typedef struct key_args { /* command-line arguments */
     const char *dir, *name, *rights, *user, *tenant;
+    bool checks_user; /* --user is given without --app */
 } key_args;
 
 static bool parse_rights(const char *list, unsigned *rights)
@@ -101,6 +103,11 @@ static int make_key(const key_args *cli, const mesh_conf *conf, edge_api_keys *k
     if (!mesh_conf_has_tenant(conf, cli->tenant)) {
         return cmd_args_fail("unknown tenant '%s': add it to cluster.tenants, and restart the server", cli->tenant);
     }
+    /* The check can take long, and a key may be revoked meanwhile, so the file is read again. */
+    if (cli->checks_user && (!cmd_key_user_check_free(cli->dir, conf, keys, cli->tenant, cli->user) ||
+                             !read_file(mesh_conf_str(conf, FILE_SETTING), keys))) {
+        return 1;
+    }
     if (edge_api_keys_named(keys, cli->name) != NULL) {
         return cmd_args_fail("key '%s' already exists: revoke it or choose another name", cli->name);
     }
@@ -169,11 +176,12 @@ static int run(const char *verb, const key_args *cli, const mesh_conf *conf)
 
 int cmd_key_run(int argc, char **argv)
 {
-    key_args cli = { .rights = "", .user = "app", .tenant = "default" };
-    const char *dir = "data", *words[2] = { NULL, NULL };
+    key_args cli = { .rights = "", .tenant = "default" };
+    const char *dir = "data", *app = NULL, *words[2] = { NULL, NULL };
     const cmd_option options[] = {
         { "rights", "WORDS", "make: permissions of the key, one or more of " EDGE_PERMISSIONS_ALL, &cli.rights },
         { "user", "USER", "make: user that the key acts as when a request specifies none (default: app)", &cli.user },
+        { "app", NULL, "make: accept a USER that is in use already, because it is your bot and not a person", &app },
         { "tenant", "TENANT",
           "make: tenant whose users the key can access, or a family such as 'org-*' (default: default)", &cli.tenant },
         { "data", "DIR", "cluster data directory (default: data)", &dir },
@@ -194,6 +202,11 @@ int cmd_key_run(int argc, char **argv)
     }
     cli.dir = dir;
     cli.name = words[1];
+    /* The default is not checked, or a person who signs up as `app` could keep the backend from getting a key. */
+    cli.checks_user = cli.user != NULL && app == NULL;
+    if (cli.user == NULL) {
+        cli.user = "app";
+    }
     mesh_conf *conf = sodium_init() >= 0 ? cmd_data_conf_of(dir) : NULL;
     code = conf != NULL ? run(words[0], &cli, conf) : 1;
     mesh_conf_destroy(&conf);
