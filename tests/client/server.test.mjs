@@ -359,6 +359,11 @@ test('signToken rejects a restriction that the server would ignore', () => {
   for (const rights of ['read_only parley-guest', ['read_only', 'editor'], []]) signToken('secret', 'ann', { rights });
 });
 
+test('signToken rejects a tenant without a value, which would select the default tenant', () => {
+  for (const options of [...[undefined, null, ''].map((tenant) => ({ tenant })), Object.create({ tenant: 'org-1' })])
+    assert.throws(() => signToken('secret', 'ann', options), /^TypeError: tenant: must be/);
+});
+
 test('signToken takes the lifetime from expiresIn, and warns about a string without a unit', (t) => {
   const { mock } = t.mock.method(process, 'emitWarning', () => {});
   const lifetimes = [90, '120', '5m', '1.5h', '2 Days'].map((expiresIn) => {

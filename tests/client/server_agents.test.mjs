@@ -76,7 +76,7 @@ test('an option that could grant more than intended is an error', () => {
     { chat: 'g:1' },
     { send: 'false' },
     { guest: 1 },
-    { tenant: '' },
+    ...['', null, undefined].map((tenant) => ({ tenant })),
     { expiresInS: 0 },
   ])
     assert.throws(() => delegate('ann', options), { name: 'TypeError', message: RegExp(`^${Object.keys(options)}: `) });

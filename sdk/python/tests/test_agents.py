@@ -72,6 +72,7 @@ def test_the_returned_jti_revokes_one_token(connect, backend, delegate):
         {"send": "false"},
         {"guest": None},
         {"tenant": ""},
+        {"tenant": None},
         {"expires_in": 0},
     ],
 )

@@ -57,6 +57,8 @@ def test_times_can_be_a_timedelta_and_a_datetime():
         {"rights": ["read_only", "guest"]},
         {"device": "my phone"},
         {"jti": 7},
+        {"tenant": None},
+        {"tenant": ""},
         {"read_only": True},
     ],
     ids=str,

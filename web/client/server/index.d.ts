@@ -22,7 +22,7 @@ export interface TokenOptions {
   iat?: number;
   /** The user's display name. */
   name?: string;
-  /** The user's tenant, if the cluster has several. */
+  /** The user's tenant, if the cluster has several. Omit it for `default`; `null` and `undefined` are errors. */
   tenant?: string;
   /** Restricts the token to one device ID. */
   device?: string;
@@ -55,7 +55,7 @@ export interface AgentTokenOptions {
   chats?: readonly string[];
   /** Set it if the user is a guest, so that the agent is one too. */
   guest?: boolean;
-  /** The user's tenant, if the cluster has several. */
+  /** The user's tenant, if the cluster has several. Omit it for `default`; `null` and `undefined` are errors. */
   tenant?: string;
   /** The token's lifetime in seconds. Default: 3,600. */
   expiresInS?: number;

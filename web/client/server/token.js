@@ -141,11 +141,19 @@ function checkArguments(secret, user, expiresInS) {
     throw new TypeError(`expiresInS: must be a positive number of seconds, got ${expiresInS}`);
 }
 
+/** A `tenant` without a value is a failed lookup, which must not select the default tenant. @param {any} options */
+function checkTenant(options) {
+  const { tenant } = { ...options }; // an inherited one would not be signed
+  if ('tenant' in Object(options) && !isText(tenant))
+    throw new TypeError(`tenant: must be the name of a tenant, or be omitted, got ${inspect(tenant)}`);
+}
+
 /** @type {typeof import('./index.js').signToken} */
 export function signToken(secret, user, options = {}) {
   if (typeOf(options) !== 'Object') warn(`options: must be an object, got ${typeOf(options)}`);
   const { expiresInS = secondsOf(options.expiresIn) ?? EXPIRES_IN_S, ...claims } = options;
   checkArguments(secret, user, expiresInS);
+  checkTenant(options);
   checkClaims(options, user);
   const now = Math.floor(Date.now() / 1000);
   const iat = isTime(claims.iat) ? claims.iat : now;
@@ -166,7 +174,6 @@ const AGENT_OPTIONS = {
     (value) => Array.isArray(value) && value.length > 0 && value.length <= AGENT_CHATS && value.every(isText),
   ],
   guest: FLAG,
-  tenant: ['the name of a tenant', (value) => value === undefined || isText(value)],
 };
 
 /** @type {typeof import('./index.js').signAgentToken} */
@@ -174,9 +181,10 @@ export function signAgentToken(secret, user, options) {
   if (typeOf(options) !== 'Object') throw new TypeError(`options: must be an object, got ${typeOf(options)}`);
   const { agent, send, chats, guest, tenant, expiresInS = EXPIRES_IN_S, ...unknown } = options;
   checkArguments(secret, user, expiresInS);
+  checkTenant(options);
   const [misspelled] = Object.keys(unknown);
   if (misspelled) throw new TypeError(`${misspelled}: is not an option of signAgentToken`);
-  const given = { agent, send, guest, tenant, ...('chats' in options && { chats }) };
+  const given = { agent, send, guest, ...('chats' in options && { chats }) };
   for (const [name, value] of Object.entries(given)) {
     const [expected, isValid] = AGENT_OPTIONS[name];
     if (!isValid(value)) throw new TypeError(`${name}: must be ${expected}, got ${inspect(value)}`);

@@ -83,6 +83,15 @@ def _subject_of(user: UserId) -> str:
     return str(user)
 
 
+def _tenant_of(tenant: str | EllipsisType) -> str | None:
+    """None is a failed lookup, which must not select the default tenant."""
+    if tenant is ...:
+        return None
+    if not isinstance(name := text_of(tenant), str) or not name:
+        raise ValueError(f"tenant: must be the name of a tenant, or be omitted, got {tenant!r}")
+    return name
+
+
 def _lifetime_of(expires_in: float | timedelta | None) -> int:
     if expires_in is None:
         return _EXPIRES_IN_S
@@ -102,7 +111,7 @@ def sign_token(
     *,
     expires_in: float | timedelta | None = None,
     name: str | None = None,
-    tenant: str | None = None,
+    tenant: str | EllipsisType = ...,
     device: str | None = None,
     rights: Sequence[str] | None = None,
     app: bool | None = None,
@@ -116,7 +125,7 @@ def sign_token(
         secret: The content of token.key.
         expires_in: The lifetime in seconds. The default is one hour.
         name: The display name, up to 64 characters.
-        tenant: The user's tenant, if the cluster has several.
+        tenant: The user's tenant, if the cluster has several. Omit it for `default`; None is an error.
         device: Restricts the token to this device ID.
         rights: `["read_only"]` for a user who may not write, and `["parley-guest"]` for a guest, who reaches only the
             chats that they were added to.
@@ -124,7 +133,7 @@ def sign_token(
         claims: Other claims, such as `jti`, `nbf`, or `exp` instead of `expires_in`.
     """
     key, subject, name = secret_of(secret, _BAD_SECRET), _subject_of(user), text_of(name)
-    given = {"name": name, "tenant": tenant, "device": device, "rights": rights, "app": app, **claims}
+    given = {"name": name, "tenant": _tenant_of(tenant), "device": device, "rights": rights, "app": app, **claims}
     payload = {claim: _claim(claim, text_of(value)) for claim, value in given.items() if value is not None}
     if expires_in is not None and "exp" in payload:
         raise TypeError("exp: cannot be combined with expires_in")
@@ -164,7 +173,7 @@ def sign_agent_token(
     send: bool = False,
     chats: Iterable[str] | EllipsisType = ...,
     guest: bool = False,
-    tenant: str | None = None,
+    tenant: str | EllipsisType = ...,
     expires_in: float | timedelta | None = None,
 ) -> AgentToken:
     """Returns a delegated token, with which an agent acts as `user` over HTTP.
@@ -175,22 +184,20 @@ def sign_agent_token(
         send: Allows the agent to send messages. By default, it can only read.
         chats: Limits the agent to 1 to 50 chats. Omit it to allow all chats; an empty list and None are errors.
         guest: Set it if the user is a guest, so that the agent is one too.
-        tenant: The user's tenant, if the cluster has several.
+        tenant: The user's tenant, if the cluster has several. Omit it for `default`; None is an error.
         expires_in: The lifetime in seconds. The default is one hour.
     """
-    key, agent, tenant = secret_of(secret, _BAD_SECRET), text_of(agent), text_of(tenant)
+    key, agent = secret_of(secret, _BAD_SECRET), text_of(agent)
     if not isinstance(agent, str) or not agent or _is_invalid_name(agent):
         raise ValueError(f"agent: must be a name of 1 to 64 characters, got {agent!r}")
     for name, value in {"send": send, "guest": guest}.items():
         if not isinstance(value, bool):
             raise TypeError(f"{name}: must be True or False, got {value!r}")
-    if tenant is not None and not (isinstance(tenant, str) and tenant):
-        raise ValueError(f"tenant: must be the name of a tenant, got {tenant!r}")
     rights = {"read": True, "send": send, "parley-guest": guest}
     now, jti = time.time(), str(uuid.uuid4())
     claims = {
         "sub": _subject_of(user),
-        "tenant": tenant,
+        "tenant": _tenant_of(tenant),
         "act": {"sub": agent},
         "rights": " ".join(right for right, is_granted in rights.items() if is_granted),
         "chats": None if chats is ... else _chat_list_of(chats),
