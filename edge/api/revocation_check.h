@@ -4,7 +4,8 @@
  * edge therefore holds the request, queries the user's store, and runs the request when the store responds. An
  * accepted token is cached for EDGE_REVOCATION_CHECK_MS.
  *
- * The same query has three other purposes:
+ * The same query has four other purposes:
+ * - It says whether the backend has marked the user as a guest, which restricts the token.
  * - It returns the user's display name, which messages carry. The edge therefore also sends the query for writes with
  *   an API key.
  * - With `cluster.users = known`, it checks that the user named in an API key request's `as` field exists. A mistyped

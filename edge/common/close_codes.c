@@ -15,6 +15,7 @@ static const edge_close_info closes[] = {
     { EDGE_CLOSE_FLOOD, "flood", "rate limit exceeded repeatedly" },
     { EDGE_CLOSE_UNAVAILABLE, "unavailable", "server is cut off from its cluster" },
     { EDGE_CLOSE_SUSPENDED, "suspended", "tenant is suspended" },
+    { EDGE_CLOSE_RIGHTS_CHANGED, "rights_changed", "the user's rights have changed" },
     { EDGE_CLOSE_DRAINING, "draining", "server is shutting down" },
     { EDGE_CLOSE_UNAUTHORIZED, "unauthorized", "token is missing or invalid" },
     { EDGE_CLOSE_TOKEN_EXPIRED, "token_expired", "token has expired" },

@@ -12,16 +12,17 @@
 #include <stdint.h>
 
 typedef enum edge_close {
-    EDGE_CLOSE_TOO_BIG = 1009,       /* a message exceeded EDGE_FRAME_MAX */
-    EDGE_CLOSE_MALFORMED = 4000,     /* a binary message in the JSON subprotocol, or invalid UTF-8 */
-    EDGE_CLOSE_REPLACED = 4001,      /* the same device opened a newer session */
-    EDGE_CLOSE_HELLO_TIMEOUT = 4100, /* no hello within EDGE_HELLO_MS */
-    EDGE_CLOSE_SILENT = 4101,        /* the client sent nothing for the time given by edge_session_silence */
-    EDGE_CLOSE_SLOW = 4102,          /* the send queue overflowed, or made no progress for two heartbeats */
-    EDGE_CLOSE_FLOOD = 4103,         /* the client kept exceeding the rate limit; see EDGE_LIMITED_MAX */
-    EDGE_CLOSE_UNAVAILABLE = 4104,   /* this edge cannot serve the client now */
-    EDGE_CLOSE_SUSPENDED = 4105,     /* the user's tenant is suspended */
-    EDGE_CLOSE_DRAINING = 4200,      /* this edge is shutting down */
+    EDGE_CLOSE_TOO_BIG = 1009,        /* a message exceeded EDGE_FRAME_MAX */
+    EDGE_CLOSE_MALFORMED = 4000,      /* a binary message in the JSON subprotocol, or invalid UTF-8 */
+    EDGE_CLOSE_REPLACED = 4001,       /* the same device opened a newer session */
+    EDGE_CLOSE_HELLO_TIMEOUT = 4100,  /* no hello within EDGE_HELLO_MS */
+    EDGE_CLOSE_SILENT = 4101,         /* the client sent nothing for the time given by edge_session_silence */
+    EDGE_CLOSE_SLOW = 4102,           /* the send queue overflowed, or made no progress for two heartbeats */
+    EDGE_CLOSE_FLOOD = 4103,          /* the client kept exceeding the rate limit; see EDGE_LIMITED_MAX */
+    EDGE_CLOSE_UNAVAILABLE = 4104,    /* this edge cannot serve the client now */
+    EDGE_CLOSE_SUSPENDED = 4105,      /* the user's tenant is suspended */
+    EDGE_CLOSE_RIGHTS_CHANGED = 4106, /* the backend has set or removed the user's guest mark */
+    EDGE_CLOSE_DRAINING = 4200,       /* this edge is shutting down */
     EDGE_CLOSE_UNAUTHORIZED = 4300,
     EDGE_CLOSE_TOKEN_EXPIRED = 4301
 } edge_close;

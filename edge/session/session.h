@@ -170,8 +170,11 @@ struct edge_session {
     bool by_key;    /* authenticated with an API key */
     bool moderated; /* with an API key: the request has the field `moderated` */
     bool cuts_off;  /* with an API key: the request is a ban, revocation or erasure (EDGE_REQUEST_CUTS_OFF) */
-    bool guest;     /* the token has the right `parley-guest`; never changes during a session */
-    bool app_claim; /* the token has the claim `app`, and the application itself signed it */
+    /* The token has the right `parley-guest`, or the backend has marked its user. It never changes once the store has
+     * accepted the session's first token. */
+    bool guest;
+    bool guest_claim; /* the token has that right */
+    bool app_claim;   /* the token has the claim `app`, and the application itself signed it */
     /* True if the store may not have received the current token yet. The session must then attach again, so that the
      * store checks the token for revocation. */
     bool token_unsent;

@@ -39,12 +39,12 @@ const edge_token_cache_entry *edge_token_cache_find(const edge_core *core, const
     return entry->token == token && now < entry->until ? entry : NULL;
 }
 
-void edge_token_cache_put(edge_core *core, const edge_session *s, mesh_ms until, char **name_p)
+void edge_token_cache_put(edge_core *core, const edge_session *s, mesh_ms until, char **name_p, bool guest_by_backend)
 {
     uint64_t token;
     edge_token_cache_entry *entry = slot_of(core, s, &token);
     free(entry->name);
-    *entry = (edge_token_cache_entry){ token, until, *name_p };
+    *entry = (edge_token_cache_entry){ token, until, *name_p, guest_by_backend };
     *name_p = NULL;
 }
 

@@ -15,5 +15,7 @@ const mesh_level_rule mesh_level_table[] = {
     { &mesh__tenant_set__descriptor, "erased", STORE_GROUP_LEVEL_V2_1, "close_tenants", 0 },
     /* It is set only after finalize. A shard must be able to copy it before its own level has risen. */
     { &mesh__tenant_row__descriptor, "erased", 0, "close_tenants", 0 },
+    { &mesh__attached__descriptor, "guest_by_backend", 0, "guest_by_backend", 0 },
+    { &mesh__block_list__descriptor, "guest_by_backend", 0, "guest_by_backend", 0 },
     { 0 },
 };

@@ -351,7 +351,7 @@ static void call_handler(const mesh_turn *turn, router_core *core, router_handle
         router_attach_revoke(turn, core, from, msg);
         break;
     case ROUTER_HANDLE_USER_ADD:
-        (msg->user_add->guest == MESH__SWITCH__SWITCH_ON ? router_attach_revoke : forward)(turn, core, from, msg);
+        (msg->user_add->guest != MESH__SWITCH__SWITCH_NONE ? router_attach_revoke : forward)(turn, core, from, msg);
         break;
     case ROUTER_HANDLE_INBOX_ACK:
         router_ack_handle(turn, core, msg);

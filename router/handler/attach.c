@@ -363,6 +363,7 @@ void router_attach_done(const mesh_turn *turn, router_core *core, router_request
         free(s->name);
         s->name = mesh_strdup(response->attached->name);
         s->hides_last_seen = response->attached->hides_last_seen;
+        s->guest_by_backend = response->attached->guest_by_backend;
         router_chats_for_session(turn, core, s, req);
         return;
     }

@@ -230,6 +230,7 @@ void router_session_synced(const mesh_turn *turn, router_core *core, router_requ
     attached.generation = s->generation;
     attached.name = name;
     attached.hides_last_seen = s->hides_last_seen;
+    attached.guest_by_backend = s->guest_by_backend;
     attached.chats = list->chats;
     attached.n_chats = list->n_chats;
     attached.has_more = list->has_more;

@@ -25,7 +25,7 @@ typedef enum router_handler {
     ROUTER_HANDLE_ATTACH,
     ROUTER_HANDLE_DETACH,
     ROUTER_HANDLE_REVOKE,
-    ROUTER_HANDLE_USER_ADD, /* like ROUTER_HANDLE_REVOKE if it marks a guest, and otherwise forwarded */
+    ROUTER_HANDLE_USER_ADD, /* like ROUTER_HANDLE_REVOKE if it sets the guest mark, and otherwise forwarded */
     ROUTER_HANDLE_INBOX_ACK,
     ROUTER_HANDLE_FOCUS,
     ROUTER_HANDLE_FOLLOW,

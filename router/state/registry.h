@@ -52,9 +52,10 @@ typedef struct router_session {
      * sessions. */
     bool verified;
     bool wants_state;
-    bool wants_backlog : 1; /* Attach.backlog */
-    bool guest : 1;         /* Msg.guest */
-    bool in_backlog : 1;    /* ROUTER_BACKLOG_CREDIT applies */
+    bool wants_backlog : 1;    /* Attach.backlog */
+    bool guest : 1;            /* Msg.guest */
+    bool guest_by_backend : 1; /* from the store's attach response, until the chat list is ready */
+    bool in_backlog : 1;       /* ROUTER_BACKLOG_CREDIT applies */
     /* the user hides their last-seen time; saved from the store's attach response until the chat list is ready */
     bool hides_last_seen;
     Mesh__ActivityState activity;

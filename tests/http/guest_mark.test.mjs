@@ -9,6 +9,7 @@ import { after, before, test } from 'node:test';
 import { Client } from '../../web/client/node.js';
 import { Backend } from '../../web/client/server/index.js';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { logIn } from '../lib/login.mjs';
 import { slotOf } from '../lib/slots.mjs';
 
 const GUEST = { rights: ['parley-guest'] };
@@ -92,12 +93,43 @@ test('member lists and user search show the mark of the latest login', async (t)
   for (const chat of chats) assert.deepEqual(guestsIn(await membersOf(chat)), []);
 });
 
-test('the backend sets and removes the mark, which grants and denies nothing', async () => {
+test("the backend's mark restricts every token of a user on any shard, and no login removes it", async () => {
+  const room = (await as('ann').call('chat.create', { name: 'Room', channel: true })).chat;
+  await as('ann').call('chat.rules', { chat: room, join: 'anyone', read: 'anyone' });
+  for (const user of onEachShard('max')) {
+    await mark([user]);
+    await backend.call('user.set', { user, name: 'Max' });
+    const session = await logIn(cluster, cluster.token(user), 'phone');
+    session.close();
+    assert.equal(session.first.guest, true);
+    assert.equal(await isMarked(user), true);
+    const full = as(user); // its first request asks the store, and the second uses the edge's cache
+    await assert.rejects(full.call('chat.create', { name: 'Mine', members: ['ann'] }), { name: 'denied' });
+    await assert.rejects(full.call('history', { chat: room }), { name: 'not_found' });
+    const args = ['token', user, '--agent', 'Helper', '--data', cluster.data];
+    const agent = new Backend({ url, key: execFileSync(cluster.binary, args, { encoding: 'utf8' }) });
+    await assert.rejects(agent.call('history', { chat: room }), { name: 'not_found' });
+    await backend.call('history', { chat: room, as: user });
+  }
+});
+
+test("an open session follows the backend's mark, with the same token", async (t) => {
+  const token = cluster.token('pat');
+  const client = new Client({ url, user: 'pat', token: () => token, file: null });
+  t.after(() => client.close());
+  await client.connect();
+  const hasReconnected = (guest) => client.connection.live && Boolean(client.connection.server.guest) === guest;
+  await mark(['pat']);
+  await until('the client is a guest', () => hasReconnected(true));
+  await assert.rejects(client.searchUsers('Ann'), { name: 'denied' });
+  await backend.call('user.set', { user: 'pat', guest: false });
+  await until('the client has full rights', () => hasReconnected(false));
+  await client.searchUsers('Ann');
+});
+
+test("the removal of the mark gives a guest's token no rights", async () => {
   const user = 'max';
   await mark([user]);
-  await backend.call('user.set', { user, name: 'Max' });
-  await as(user).call('chat.create', { name: 'Mine', members: ['ann'] });
-  assert.equal(await isMarked(user), true);
   await assert.rejects(backend.call('user.set', { user, guest: true, noGuest: true }), { name: 'invalid' });
 
   await backend.call('user.set', { user, guest: false });
@@ -118,9 +150,10 @@ test("a client's own card has only the fields that setCard accepts", async (t) =
   assert.equal(await isMarked('ida'), true);
   assert.equal('guest' in (await client.card('ida')), false);
 
-  // A guest's token cannot search, but a user whom the backend has marked can.
+  // A guest's token cannot search, but another token of a user whom a login has marked can.
   const marked = await login(t, 'ivo', { name: 'Ivo' });
-  await mark(['ivo']);
+  await login(t, 'ivo', { ...GUEST, name: 'Ivo' });
+  assert.equal(await isMarked('ivo'), true);
   const { users } = await marked.searchUsers('Ivo');
   assert.deepEqual(
     users.map((card) => 'guest' in card),

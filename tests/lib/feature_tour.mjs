@@ -5,6 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { callApi } from './api.mjs';
 import { until } from './cluster.mjs';
+import { command } from './cold.mjs';
 import { logIn } from './login.mjs';
 
 // `phase` makes the names of the users unique.
@@ -167,6 +168,17 @@ export async function tourFeatures(cluster, phase) {
   const inherited = await call(owner, 'chat.create', { kind: 'group', name: phase, members: [marked, member] });
   await call(marked, 'chats', {}, { rights: 'parley-guest' });
   await call(owner, 'chat.leave', { chat: inherited.chat });
+
+  // The backend marks a guest, who then logs in with full rights.
+  const id = `tour-${randomUUID().slice(0, 8)}`;
+  const keyArgs = ['key', 'make', id, '--rights', 'users', '--data', cluster.data];
+  const key = execFileSync(cluster.binary, keyArgs, { encoding: 'utf8', stdio: 'pipe' }).trim();
+  const visitor = { user: `visitor|${phase}`, guest: true };
+  await until('the guest is marked', async () => (await callApi(cluster, key, 'user.set', visitor)).status === 200);
+  (await logIn(cluster, cluster.token(visitor.user), 'phone')).close();
+
+  // An erasure closes the name of a tenant.
+  await command(cluster, 'tenant', 'erase', id, '--yes');
 
   // Devices record each kind of token, and keep the record when they log in again.
   const traveller = `traveller|${phase}`;

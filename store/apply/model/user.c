@@ -171,6 +171,7 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     user->guest_version = row->guest_version;
     user->deleted_version = row->deleted_version;
     user->marked_ms = row->marked_ms;
+    user->guest_by_backend = row->guest_by_backend;
     user->blocked_ever = row->blocked_ever;
     user->n_push_devices = row->n_push_devices;
     user->seen = row->seen;
@@ -361,6 +362,7 @@ void store_user_save(store_user *user, store_rows *rows)
     row.guest_version = user->guest_version;
     row.deleted_version = user->deleted_version;
     row.marked_ms = user->marked_ms;
+    row.guest_by_backend = user->guest_by_backend;
     row.blocked_ever = user->blocked_ever;
     row.n_push_devices = user->n_push_devices;
     row.seen = user->seen;

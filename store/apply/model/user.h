@@ -145,6 +145,7 @@ typedef struct store_user {
     uint32_t name_version;    /* number of name changes */
     uint32_t guest_version;   /* see store/apply/user/guest_mark.h */
     uint64_t marked_ms;       /* likewise */
+    bool guest_by_backend;    /* likewise */
     uint32_t deleted_version; /* see store/apply/user/deleted_mark.h */
     uint32_t blocked_ever;    /* number of users ever blocked */
     uint32_t contacts;        /* current contacts */

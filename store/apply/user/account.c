@@ -173,7 +173,9 @@ void store_apply_user_add(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     if (fresh || add->card != NULL) {
         save(fsm, user, &row);
     }
-    if (add->guest != MESH__SWITCH__SWITCH_NONE) {
+    if (add->guest != MESH__SWITCH__SWITCH_NONE && add->card != NULL) {
+        store_guest_mark_set_by_backend(fsm, user, add->guest == MESH__SWITCH__SWITCH_ON);
+    } else if (add->guest != MESH__SWITCH__SWITCH_NONE) { /* a guest's first HTTP request */
         store_guest_mark_set(fsm, user, add->guest == MESH__SWITCH__SWITCH_ON);
     }
     if (add->card == NULL) {

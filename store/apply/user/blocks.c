@@ -558,6 +558,7 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     mesh__block_list__init(list);
     list->registered = registered;
     list->guest_version = ask_for->token != NULL ? user->guest_version : 0;
+    list->guest_by_backend = ask_for->token != NULL && user->guest_by_backend;
     list->name = ask_for->token != NULL ? mesh_arena_strdup(arena, user->name) : list->name;
     if (ask_for->token == NULL) { /* a token check does not need the list */
         store_scan scan = store_state_feed_scan_users(fsm, ask_for->user, STORE_STATE_PERSON, ask_for->after);

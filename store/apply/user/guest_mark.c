@@ -28,12 +28,22 @@ void store_guest_mark_set(store_fsm *fsm, store_user *user, bool is_guest)
     }
     store_placeholder_user_wake(user, fsm->rows);
     user->guest_version++;
+    user->guest_by_backend = false;
     if (is_guest && fsm->level >= STORE_GROUP_LEVEL_V2) {
         user->marked_ms = fsm->stamp;
     }
     store_user_save(user, fsm->rows);
     if (user->chats > 0) {
         send_to_all_chats(fsm, user);
+    }
+}
+
+void store_guest_mark_set_by_backend(store_fsm *fsm, store_user *user, bool is_guest)
+{
+    store_guest_mark_set(fsm, user, is_guest);
+    if (is_guest && !user->guest_by_backend && fsm->level >= STORE_GROUP_LEVEL_V2_1) {
+        user->guest_by_backend = true;
+        store_user_save(user, fsm->rows);
     }
 }
 

@@ -1,5 +1,9 @@
-/* The guest mark, which shows other users and the backend who is a guest. The latest login or the backend sets it. Only
- * the token restricts a guest (Msg.guest). Level 14.
+/* The guest mark, which shows other users and the backend who is a guest. The latest login or the backend sets it. A
+ * store restricts only the requests with Msg.guest. Level 14.
+ *
+ * From level 17, a mark that the backend has set is `guest_by_backend`. No login removes it, and each token check
+ * reports it, so that the edge sets Msg.guest for every token. An older mark counts as set by a token, because some
+ * backends promote a guest by token alone.
  *
  * A password login has no backend that could choose the token's rights, so it takes them from the mark. From level 16,
  * such a token never changes the mark.
@@ -26,6 +30,8 @@ static inline bool store_guest_mark_ends_token(const store_user *user, const Mes
 
 /* Sets or removes the mark, and sends a change to the user's chats. Does nothing below level 14. */
 void store_guest_mark_set(store_fsm *fsm, store_user *user, bool is_guest);
+/* The same for `user.set`. */
+void store_guest_mark_set_by_backend(store_fsm *fsm, store_user *user, bool is_guest);
 /* Sends the mark to a chat in which the user may have a new member row. */
 void store_guest_mark_send(store_fsm *fsm, const store_user *user, char *chat);
 /* Returns the mark for a member list. A subscriber has no copy of it, so one on another shard gives false. The edge

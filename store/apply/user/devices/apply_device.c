@@ -181,7 +181,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         store_user_record_login(device, attach->token);
     }
     /* A session that attaches again may be older than the latest login, and a password login only repeats the mark. */
-    if (attach->fresh && !(checks_logins && attach->token->by_password)) {
+    if (attach->fresh && !user->guest_by_backend && !(checks_logins && attach->token->by_password)) {
         store_guest_mark_set(fsm, user, fsm->message.guest);
     }
     store_deleted_mark_set(fsm, user, false);
@@ -229,6 +229,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     attached->after = resync ? user->head : attach->after;
     attached->state_head = state_head;
     attached->hides_last_seen = hides;
+    attached->guest_by_backend = user->guest_by_backend;
     answer->body_case = MESH__MSG__BODY_ATTACHED;
     answer->attached = attached;
     mesh_stats_add(fsm->stats, STORE_M_ATTACHES, 1);

@@ -13,7 +13,7 @@ from .text import one_line
 
 _SHOWN = 40
 _FIELDS_MAX = 200  # unused ones, per kind of record
-_GUEST = "is a guest only if your backend signs the user's tokens with the right parley-guest"
+_GUEST = "is marked as a guest, so every token of this user counts as having the right parley-guest"
 
 
 def _has_value(value: object) -> bool:
@@ -59,7 +59,7 @@ class Report:
                 self._write("access", one_line(f"{user} ({detail})" if detail else user), reason)
 
     def guest(self, user: str) -> None:
-        """Records a user who should be a guest. The import sets the mark, but only a token restricts the user."""
+        """Records a user whom the import marks as a guest."""
         with self._lock:
             if user not in self.guests:
                 self.guests.add(user)
@@ -107,7 +107,7 @@ class Report:
         for reason, users in self.gains.items():
             lines += [f"Access is widened. These users {reason}:", f"    {' '.join(sorted(users))}"]
         if self.guests:
-            lines.append("Guests. Sign the tokens of these users with the right parley-guest:")
+            lines.append("Guests. Every token of these users counts as having the right parley-guest:")
             lines.append(f"    {' '.join(sorted(self.guests))}")
         return "\n".join(lines) or ("" if self.errors else "Nothing was dropped.")
 

@@ -97,6 +97,60 @@ TEST(mark_waits_for_finalize)
     fixture_destroy(r);
 }
 
+/* Sends what `user.set` does, or without `by_backend`, what a guest's first HTTP request does. */
+static void set_mark(harness *r, const char *user, Mesh__Switch to, bool by_backend)
+{
+    Mesh__Card card = MESH__CARD__INIT;
+    Mesh__UserAdd add = MESH__USER_ADD__INIT;
+    MESH_MSG(msg, USER_ADD, user_add, &add);
+    msg.key = add.user = fixture_qualify(r, user);
+    add.card = by_backend ? &card : NULL;
+    add.guest = to;
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
+}
+
+/* Logs in with full rights, and returns true if the edge must restrict the session. */
+static bool is_login_restricted(harness *r, const char *user)
+{
+    Mesh__Attach attach;
+    Mesh__Msg msg = attach_request(r, &attach, user, false);
+    return fixture_call(r, &msg)->attached->guest_by_backend;
+}
+
+TEST(only_the_backend_removes_its_mark)
+{
+    pair *p = pair_new();
+    harness *r = p->shards[0];
+    const char *gil = pair_name_on_shard(p, "gil", 0), *group = pair_name_on_shard(p, "g", 0);
+    create(r, "ann", group, gil);
+    set_mark(r, gil, MESH__SWITCH__SWITCH_ON, false);
+    assert_false(is_login_restricted(r, gil));
+
+    login(r, gil, true);
+    set_mark(r, gil, MESH__SWITCH__SWITCH_ON, true);
+    pair_restart(p, 0);
+    assert_true(is_login_restricted(r, gil));
+    pair_settle(p);
+    assert_true(listed(r, group, gil)->guest);
+
+    set_mark(r, gil, MESH__SWITCH__SWITCH_OFF, true);
+    login(r, gil, true);
+    assert_false(is_login_restricted(r, gil));
+    pair_destroy(p);
+}
+
+TEST(backends_mark_before_finalize_counts_as_set_by_a_token)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V2);
+    harness *r = fixture_ready();
+    create(r, "ann", "g", "gil");
+    set_mark(r, "gil", MESH__SWITCH__SWITCH_ON, true);
+    fixture_raise_level(r, STORE_GROUP_LEVEL_V2_1);
+    assert_false(is_login_restricted(r, "gil"));
+    assert_false(listed(r, "g", "gil")->guest);
+    fixture_destroy(r);
+}
+
 TEST(guest_inherits_if_no_other_member_can)
 {
     harness *r = fixture_ready();
