@@ -29,6 +29,7 @@ test('by default, a delegated token only reads, and lasts one hour', async () =>
   const chat = await newChat();
   const { agent, claims } = delegate('ann');
   assert.equal(Math.ceil(claims.exp - claims.iat), 3600);
+  assert.match(claims.jti, RegExp(`^parley-exp-${claims.exp}-.{36}$`));
   await until('the chat is listed', async () => (await agent.list('chats').next()).value?.chat === chat);
   await assert.rejects(agent.call('send', { chat, body: 'Hi' }), { name: 'denied' });
 });

@@ -25,6 +25,7 @@ def test_by_default_a_token_only_reads_and_lasts_one_hour(connect, delegate, cha
     signed = delegate("ann")
     claims = jwt.decode(signed.token, options={"verify_signature": False})
     assert math.ceil(claims["exp"] - claims["iat"]) == 3600
+    assert signed.jti.startswith(f"parley-exp-{claims['exp']}-")
     assert signed.token not in repr(signed)
     agent = connect(key=signed.token)
     assert agent.chat_get(chat=chat)["chat"] == chat

@@ -1,4 +1,3 @@
-import time
 from datetime import UTC, datetime, timedelta
 
 import jwt
@@ -26,11 +25,11 @@ def test_the_server_accepts_a_token_and_applies_its_claims(server):
         user.send(to="cat", body="hi")
 
 
-def test_a_token_with_a_fraction_in_iat_is_valid_right_after_a_revocation(server):
+def test_a_token_is_valid_right_after_a_revocation(server):
     secret = (server.data / "token.key").read_bytes()
-    old = sign_token(secret, "rex", iat=time.time())
+    old = sign_token(secret, "rex")
     server.command("revoke", "--user", "rex")
-    with Backend(server.url, sign_token(secret, "rex", iat=time.time())) as user:
+    with Backend(server.url, sign_token(secret, "rex")) as user:
         user.chats()
     with Backend(server.url, old) as user, pytest.raises(ParleyError, match="revoked"):
         user.chats()
@@ -39,7 +38,14 @@ def test_a_token_with_a_fraction_in_iat_is_valid_right_after_a_revocation(server
 def test_times_can_be_a_timedelta_and_a_datetime():
     token = sign_token(SECRET, "ann", expires_in=timedelta(days=2), nbf=datetime.fromtimestamp(1000, UTC))
     claims = jwt.decode(token, SECRET, ["HS256"])
-    assert (claims["exp"] - claims["iat"], claims["nbf"]) == (172800, 1000)
+    assert (claims["exp"] - int(claims["iat"]), claims["nbf"]) == (172800, 1000)
+
+
+@pytest.mark.parametrize("claims", [{}, {"iat": datetime.fromtimestamp(1700000000.5, UTC)}])
+def test_iat_keeps_its_fraction_and_exp_is_whole(monkeypatch, claims):
+    monkeypatch.setattr("time.time", lambda: 1700000000.5)
+    signed = jwt.decode(sign_token(SECRET, "ann", **claims), options={"verify_signature": False})
+    assert (signed["iat"], signed["exp"]) == (1700000000.5, 1700003600)
 
 
 @pytest.mark.parametrize(

@@ -18,7 +18,7 @@ export interface TokenOptions {
   expiresIn?: number | string;
   /** The expiry time in Unix seconds, instead of `expiresInS`. */
   exp?: number;
-  /** The time of issue in Unix seconds. Default: now. */
+  /** The time of issue in Unix seconds. Default: now, with the fraction of the second. */
   iat?: number;
   /** The user's display name. */
   name?: string;
@@ -63,7 +63,7 @@ export interface AgentTokenOptions {
 export interface AgentToken {
   /** The JWT. A `Backend` accepts it as its `key`. */
   token: string;
-  /** The token's random ID, with which `user.revoke` ends only this token. */
+  /** The token's unique ID, with which `user.revoke` ends only this token. */
   jti: string;
 }
 

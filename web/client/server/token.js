@@ -155,9 +155,9 @@ export function signToken(secret, user, options = {}) {
   checkArguments(secret, user, expiresInS);
   checkTenant(options);
   checkClaims(options, user);
-  const now = Math.floor(Date.now() / 1000);
+  const now = Date.now() / 1000; // with the fraction, a revocation earlier in this second does not affect the token
   const iat = isTime(claims.iat) ? claims.iat : now;
-  const exp = isTime(claims.exp) && !options.expiresInS ? claims.exp : now + expiresInS;
+  const exp = isTime(claims.exp) && !options.expiresInS ? claims.exp : Math.floor(now) + expiresInS;
   return sign(secret, 'JWT', { ...claims, sub: user, iat, exp });
 }
 
@@ -191,7 +191,8 @@ export function signAgentToken(secret, user, options) {
   }
   const rights = ['read', send && 'send', guest && 'parley-guest'].filter(Boolean).join(' ');
   const iat = Date.now() / 1000; // with the fraction, a revocation earlier in this second does not affect the token
-  const jti = randomUUID();
+  const exp = Math.floor(iat + expiresInS);
+  const jti = `parley-exp-${exp}-${randomUUID()}`; // the server forgets the revocation of such an ID after that time
   const payload = {
     sub: user,
     tenant,
@@ -200,7 +201,7 @@ export function signAgentToken(secret, user, options) {
     chats,
     jti,
     iat,
-    exp: Math.floor(iat + expiresInS),
+    exp,
   };
   return { token: sign(secret, 'parley-agent+jwt', payload), jti };
 }

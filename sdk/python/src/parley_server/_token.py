@@ -65,7 +65,7 @@ def _claim(name: str, value: Any) -> Any:
     if name in _MISTAKES:
         raise TypeError(f"{name}: would have no effect; use {_MISTAKES[name]}")
     if isinstance(value, datetime) and value.tzinfo:
-        value = int(value.timestamp())
+        value = value.timestamp() if name == "iat" else int(value.timestamp())
     if name in _RULES and not _RULES[name][1](value):
         raise ValueError(f"{name}: must be {_RULES[name][0]}, got {value!r}")
     if name in _RULES:
@@ -117,9 +117,7 @@ def sign_token(
     app: bool | None = None,
     **claims: Any,
 ) -> str:
-    """Returns a JWT for a user. It always has `iat`, so a revocation in an earlier second does not affect it.
-
-    To sign a token right after a revocation, pass `iat=time.time()`.
+    """Returns a JWT for a user. Its `iat` has a fraction, so an earlier revocation does not affect it.
 
     Args:
         secret: The content of token.key.
@@ -141,10 +139,10 @@ def sign_token(
     # Users choose their names, and an exception would prevent them from logging in.
     if name and _is_invalid_name(name):
         warn(f"name: the server ignores a name with control characters, or over 64 characters or {_NAME_BYTES} bytes")
-    now = int(time.time())
+    now = time.time()
     payload["sub"] = subject
     payload.setdefault("iat", now)
-    if payload.setdefault("exp", now + lifetime) < now:
+    if payload.setdefault("exp", int(now) + lifetime) < int(now):
         warn("exp: the token has already expired")
     return jwt.encode(payload, key, algorithm="HS256")
 
@@ -154,7 +152,7 @@ class AgentToken:
     token: str = field(repr=False)
     """The JWT. A `Backend` accepts it as its `key`."""
     jti: str
-    """The token's random ID, with which `user_revoke` ends only this token."""
+    """The token's unique ID, with which `user_revoke` ends only this token."""
 
 
 def _chat_list_of(chats: Iterable[str]) -> list[str]:
@@ -194,7 +192,9 @@ def sign_agent_token(
         if not isinstance(value, bool):
             raise TypeError(f"{name}: must be True or False, got {value!r}")
     rights = {"read": True, "send": send, "parley-guest": guest}
-    now, jti = time.time(), str(uuid.uuid4())
+    now = time.time()
+    exp = int(now) + _lifetime_of(expires_in)
+    jti = f"parley-exp-{exp}-{uuid.uuid4()}"  # the server forgets the revocation of such an ID after that time
     claims = {
         "sub": _subject_of(user),
         "tenant": _tenant_of(tenant),
@@ -203,7 +203,7 @@ def sign_agent_token(
         "chats": None if chats is ... else _chat_list_of(chats),
         "jti": jti,
         "iat": now,  # with the fraction, a revocation earlier in this second does not affect the token
-        "exp": int(now) + _lifetime_of(expires_in),
+        "exp": exp,
     }
     payload = {name: value for name, value in claims.items() if value is not None}
     return AgentToken(jwt.encode(payload, key, algorithm="HS256", headers={"typ": "parley-agent+jwt"}), jti)
