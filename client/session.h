@@ -212,7 +212,7 @@ uint64_t client_session_newest(const client_session *s); /* highest request ID a
 void client_session_ack_up_to(client_session *s, uint64_t inbox_seq);
 const char *client_session_why(const client_session *s);    /* why the last connection ended; never NULL */
 uint32_t client_session_stop_code(const client_session *s); /* error or close code; 0 if not stopped */
-/* Returns true if the session has stopped because `account.logout` or `account.delete` ended its token. */
+/* Returns true if the session has stopped because a logout or `account.delete` ended its token. */
 bool client_session_logged_out(const client_session *s);
 /* Returns true if the session is not ready, and its last rejected hello has said that the tenant is suspended. */
 bool client_session_is_suspended(const client_session *s);

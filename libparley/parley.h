@@ -129,7 +129,7 @@ typedef struct parley_event {
     bool metadata_only;
     /* PARLEY_NOTICE: the channel's name, avatar, metadata or rules changed. It is not about a post or a join. */
     bool details_only;
-    /* PARLEY_ENDED: `account.logout` or `account.delete` ended the token, so erase your copies of the user's data. The
+    /* PARLEY_ENDED: a logout or `account.delete` ended the token, so erase your copies of the user's data. The
      * library keeps its state file. */
     bool logged_out;
 } parley_event;

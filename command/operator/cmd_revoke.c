@@ -5,6 +5,7 @@
 
 #include "command/node/args.h"
 #include "command/operator/user.h"
+#include "edge/auth/jwt.h"
 #include "mesh/base/id.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/os/loop.h"
@@ -97,7 +98,10 @@ int cmd_revoke_tokens(const char *dir, const Mesh__Revoke *revoke)
     if (op == NULL) {
         return 1;
     }
-    const revoke_request result = run(op, revoke);
+    Mesh__Revoke expiring = *revoke;
+    expiring.until_ms =
+        edge_jwt_accepted_until(revoke->jti, 0, mesh_conf_int(cmd_operator_conf(op), "edge.token_skew_s"));
+    const revoke_request result = run(op, &expiring);
     const mesh_fault fault = (mesh_fault)result.fault;
     cmd_operator_close(&op);
     if (fault == FAULT_NONE) {

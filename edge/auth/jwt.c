@@ -55,7 +55,7 @@ static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
     [EDGE_JWT_NBF] = { FAULT_UNAUTHORIZED, "nbf", "token: nbf must be a number: seconds since 1970, not milliseconds" },
     [EDGE_JWT_TOO_EARLY] = { FAULT_UNAUTHORIZED, "too_early", "token: not valid yet (nbf is in the future)" },
     [EDGE_JWT_EXPIRED] = { FAULT_TOKEN_EXPIRED, "expired", "token: expired (exp is in the past)" },
-    [EDGE_JWT_REVOKED] = { FAULT_UNAUTHORIZED, "revoked", "token: revoked; get a new token that has an iat claim" },
+    [EDGE_JWT_REVOKED] = { FAULT_UNAUTHORIZED, "revoked", "token: revoked; get a new token" },
     [EDGE_JWT_OTHER_DEVICE] = { FAULT_UNAUTHORIZED, "other_device", "token: issued for another device" },
     [EDGE_JWT_AGENT] = { FAULT_UNAUTHORIZED, "agent",
                          "token: a delegated token needs iat, jti, and act.sub with the agent's name of 1 to 64 "

@@ -143,7 +143,8 @@ const char *edge_jwt_key_error(mesh_err err); /* describes an error of edge_jwt_
 /* Signs the claims as an HS256 token, which the caller frees. issued_ms and exp_ms keep millisecond precision. key must
  * not be empty, and claims->user must be a valid ID. */
 char *edge_jwt_sign(mesh_slice key, const edge_jwt_claims *claims);
-/* Creates an HS256 token, which the caller frees. tenant and name may be NULL. */
+/* Creates an HS256 token for a simulated user, which the caller frees. tenant and name may be NULL. A real user's token
+ * needs edge_jwt_issue, because an issue time in whole seconds may precede a revocation that it has followed. */
 char *edge_jwt_create(mesh_slice key, const char *user, const char *tenant, const char *name, int64_t now_s,
                       int64_t ttl_s);
 
@@ -159,5 +160,12 @@ char *edge_jwt_issue(mesh_slice key, const char *user, const char *tenant, const
  * EDGE_JWT_AS_READER, which leaves out the right to send. */
 char *edge_jwt_delegate(mesh_slice key, const char *user, const char *tenant, const edge_jwt_agent *agent,
                         mesh_ms now_ms, int64_t ttl_s, unsigned flags);
+
+/* The jti of a delegated token is this prefix, the expiry in Unix seconds, a hyphen and a random ID. The server SDKs
+ * use the same form. The jti alone therefore says how long its revocation must be kept. */
+#define EDGE_JWT_EXPIRING_JTI "parley-exp-"
+/* Returns the time until which an edge accepts the token with this jti and expiry, for Revoke.until_ms. exp_ms may be
+ * 0. Returns 0 if the jti states no expiry either. */
+uint64_t edge_jwt_accepted_until(const char *jti, uint64_t exp_ms, int64_t skew_s);
 
 #endif

@@ -2,8 +2,10 @@
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "edge/auth/jwt.h"
@@ -89,16 +91,23 @@ static char *sign_json(mesh_slice key, const json_t *body, const char *type, boo
     return mesh_jwt_finish(&token, (mesh_slice){ mac, sizeof mac });
 }
 
-char *edge_jwt_create(mesh_slice key, const char *user, const char *tenant, const char *name, int64_t now_s,
-                      int64_t ttl_s)
+/* Takes `iat`. */
+static char *sign_plain(mesh_slice key, const char *user, const char *tenant, const char *name, json_t *iat,
+                        int64_t exp_s)
 {
     assert(mesh_id_user_valid(user));
     json_t *body = json_pack("{s:s, s:s*, s:s*}", "sub", user, "tenant", tenant, "name", name);
-    add(body, "iat", json_integer(now_s));
-    add(body, "exp", json_integer(now_s + ttl_s));
+    add(body, "iat", iat);
+    add(body, "exp", json_integer(exp_s));
     char *token = sign_json(key, body, "JWT", false);
     json_decref(body);
     return token;
+}
+
+char *edge_jwt_create(mesh_slice key, const char *user, const char *tenant, const char *name, int64_t now_s,
+                      int64_t ttl_s)
+{
+    return sign_plain(key, user, tenant, name, json_integer(now_s), now_s + ttl_s);
 }
 
 static void add_agent(json_t *body, const edge_jwt_claims *claims)
@@ -170,7 +179,7 @@ char *edge_jwt_issue(mesh_slice key, const char *user, const char *tenant, const
                      int64_t ttl_s, unsigned flags)
 {
     if (flags == 0) {
-        return edge_jwt_create(key, user, tenant, name, now_ms / 1000, ttl_s);
+        return sign_plain(key, user, tenant, name, json_real((double)now_ms / 1000), now_ms / 1000 + ttl_s);
     }
     edge_jwt_claims claims = new_claims(user, tenant, now_ms, ttl_s, flags);
     mesh_utf8_format(claims.name, sizeof claims.name, "%s", name != NULL ? name : "");
@@ -181,7 +190,31 @@ char *edge_jwt_delegate(mesh_slice key, const char *user, const char *tenant, co
                         mesh_ms now_ms, int64_t ttl_s, unsigned flags)
 {
     edge_jwt_claims claims = new_claims(user, tenant, now_ms, ttl_s, flags);
+    char jti[sizeof claims.jti];
+    (void)snprintf(jti, sizeof jti, EDGE_JWT_EXPIRING_JTI "%" PRId64 "-%.32s", (claims.exp_ms + 999) / 1000,
+                   claims.jti);
+    memcpy(claims.jti, jti, strlen(jti) + 1);
     claims.agent = *agent;
     claims.rights = (flags & EDGE_JWT_AS_READER) != 0 ? EDGE_RIGHT_READ : EDGE_RIGHT_READ | EDGE_RIGHT_SEND;
     return sign(key, &claims, false);
+}
+
+/* Returns 0 if the jti states no expiry. */
+static uint64_t stated_expiry_ms(const char *jti)
+{
+    enum { PREFIX = sizeof EDGE_JWT_EXPIRING_JTI - 1, DIGITS_MAX = 11 };
+    if (strncmp(jti, EDGE_JWT_EXPIRING_JTI, PREFIX) != 0) {
+        return 0;
+    }
+    const size_t digits = strspn(jti + PREFIX, "0123456789");
+    if (digits == 0 || digits > DIGITS_MAX || jti[PREFIX + digits] != '-') {
+        return 0;
+    }
+    return strtoull(jti + PREFIX, NULL, 10) * 1000;
+}
+
+uint64_t edge_jwt_accepted_until(const char *jti, uint64_t exp_ms, int64_t skew_s)
+{
+    const uint64_t ms = mesh_max(exp_ms, stated_expiry_ms(jti));
+    return ms > 0 ? ms + (uint64_t)skew_s * 1000 : 0;
 }

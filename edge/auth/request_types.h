@@ -223,6 +223,11 @@ typedef enum edge_request_flag {
       "Start or stop the user's typing indicator in a chat.")                                                          \
     X(CHAT_EVENT, chat_event, edge_handle_event_send, SEND, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "done", "chat name",      \
       "Send a custom event to the viewers of a chat. It is not stored and may be lost.")                               \
+    /* ---- Devices ---- */                                                                                            \
+    X(DEVICES, devices, edge_devices_list, READ, READ, 0, "devices", "",                                               \
+      "List the user's devices that are not logged out, the most recently used first.")                                \
+    X(DEVICE_LOGOUT, device_logout, edge_devices_log_out, ACCOUNT, WRITE, 0, "done", "device",                         \
+      "Log out one of the user's devices, and revoke its tokens.")                                                     \
     /* ---- Push notifications ---- */                                                                                 \
     X(DEVICE_PUSH, device_push, edge_handle_device_push, OWN, CONNECTION, 0, "done", "",                               \
       "Register the device for push notifications. A request without fields unregisters it.")                          \

@@ -31,6 +31,7 @@ static const struct feature {
     { "clear", 0 },
     { "remove_reactions", 0 },
     { "forget", 0 },
+    { "devices", 0 },
     /* clang-format on */
 };
 #define FEATURES (sizeof table / sizeof *table)

@@ -184,7 +184,7 @@ static bool on_token_checked(const edge_ctx *ctx, const Mesh__Msg *response, mes
     if (response->body_case == MESH__MSG__BODY_FAULT) {
         bool revoked = response->fault->code == FAULT_UNAUTHORIZED;
         if (revoked) {
-            edge_attach_revoked(ctx->turn, ctx->core, s);
+            edge_attach_revoked(ctx->turn, ctx->core, s, response->fault->revoked_ms);
         }
         return revoked;
     }

@@ -153,6 +153,7 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
     case MESH__MSG__BODY_TENANT_ROW:
     case MESH__MSG__BODY_CONTACT_LIST:
     case MESH__MSG__BODY_PUSH_TOLD:
+    case MESH__MSG__BODY_DEVICE_LIST:
     case MESH__MSG__BODY_ACCOUNT:
     case MESH__MSG__BODY_CARD:
     case MESH__MSG__BODY_CARDS:

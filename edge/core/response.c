@@ -453,6 +453,8 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
         }
     } else if (fault && msg->fault->code == FAULT_BANNED) {
         edge_attach_banned(turn, core, ctx.session, msg->fault->until_ms);
+    } else if (fault && msg->fault->code == FAULT_UNAUTHORIZED) {
+        edge_attach_revoked(turn, core, ctx.session, msg->fault->revoked_ms);
     } else if (fault) {
         edge_attach_failed(turn, core, ctx.session, msg->fault->code);
     } else {

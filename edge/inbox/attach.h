@@ -42,8 +42,9 @@ void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to);
  * during an attach, so this function starts a new attach. If an attach is already in progress, the new attach starts
  * after it. */
 void edge_attach_check_token(edge_core *core, edge_session *s);
-/* Called when the user's store reports that the token was revoked. Sends the error and closes s. */
-void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s);
+/* Called when the user's store reports that the token was revoked. Sends the error and closes s. revoked_ms is the
+ * time of the revocation, or 0 if it is unknown. */
+void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t revoked_ms);
 /* Like edge_attach_revoked, for a token that a logout has ended. */
 void edge_attach_logged_out(const mesh_turn *turn, edge_core *core, edge_session *s);
 /* Like edge_attach_revoked, for a user who is banned until until_ms, or permanently if that is 0. */

@@ -155,6 +155,9 @@ static int64_t response_cost(const Mesh__Msg *answer, size_t size)
     case MESH__MSG__BODY_THREAD_LIST:
         rows = answer->thread_list->n_threads;
         break;
+    case MESH__MSG__BODY_DEVICE_LIST:
+        rows = answer->device_list->n_devices;
+        break;
     case MESH__MSG__BODY_PUSH_TOLD:
         rows = answer->push_told->n_lines + answer->push_told->n_devices;
         break;

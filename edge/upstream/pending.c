@@ -32,7 +32,8 @@ bool edge_pending_is_read(Mesh__Msg__BodyCase answer)
            answer == MESH__MSG__BODY_PRESENCE_QUERY || answer == MESH__MSG__BODY_PUSH_TOLD ||
            answer == MESH__MSG__BODY_CARDS || answer == MESH__MSG__BODY_STATE_PAGE ||
            answer == MESH__MSG__BODY_BAN_LIST || answer == MESH__MSG__BODY_KEYS_PAGE ||
-           answer == MESH__MSG__BODY_THREAD_LIST || answer == MESH__MSG__BODY_CHAT_RECORDS;
+           answer == MESH__MSG__BODY_THREAD_LIST || answer == MESH__MSG__BODY_CHAT_RECORDS ||
+           answer == MESH__MSG__BODY_DEVICE_LIST;
 }
 
 bool edge_pending_must_wait(const edge_session *s)

@@ -70,6 +70,7 @@
 #include "store/apply/user/chat_quota.h"
 #include "store/apply/user/devices/apply_device.h"
 #include "store/apply/user/devices/apply_state.h"
+#include "store/apply/user/devices/device_list.h"
 #include "store/apply/user/erasure/erase.h"
 #include "store/apply/user/presence/presence.h"
 #include "store/apply/user/push.h"
@@ -568,6 +569,9 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_PUSH_ASK] = {
         .kind = STORE_KIND_READ, .read = store_read_push_ask, .validate = store_validate_push_ask,
         .predict = store_predict_account_push_log, .priority = STORE_PRIORITY_READ },
+    [MESH__MSG__BODY_DEVICES_READ] = {
+        .kind = STORE_KIND_READ, .read = store_device_list_read, .validate = store_validate_devices_read,
+        .predict = store_predict_account_devices, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_RECORDS_READ] = {
         .kind = STORE_KIND_READ, .read = store_read_records_of_chat, .validate = store_validate_records_read,
         .from_operator = true, .predict = store_predict_read_records, .priority = STORE_PRIORITY_READ },

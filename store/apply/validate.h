@@ -56,6 +56,7 @@ store_field_validator store_validate_keys_members;
 store_field_validator store_validate_permit;
 store_field_validator store_validate_profile;
 store_field_validator store_validate_push_ask;
+store_field_validator store_validate_devices_read;
 store_field_validator store_validate_push_awake;
 store_field_validator store_validate_push_results;
 store_field_validator store_validate_push_set;

@@ -150,6 +150,11 @@ bool store_validate_push_ask(const Mesh__Msg *msg)
     return keyed_user(msg->key, m->user) && !m->test && (m->seq > 0) == mesh_qid_chat_valid(m->chat);
 }
 
+bool store_validate_devices_read(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->devices_read->user);
+}
+
 bool store_validate_attach(const Mesh__Msg *msg)
 {
     const Mesh__Attach *m = msg->attach;

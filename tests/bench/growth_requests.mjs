@@ -58,6 +58,7 @@ export const READS = [
   read('chat.browse', () => ({}), ALL_PAGES),
   read('blocks', () => ({ limit: 10 })),
   read('contacts', () => ({ limit: 10 })),
+  read('devices'),
   read('pushes', oldest),
   read('keys.query', (f) => ({ chat: f.encrypted })),
   read('keys.restore', () => ({ sessions: ['session0'] })),

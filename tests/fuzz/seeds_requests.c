@@ -223,6 +223,9 @@ static const request scenarios[] = {
     { READER, "chats", "" },
     { BACKEND, "user.export", "'user':'ann'" },
     { BACKEND, "user.export", "'user':'unknown'" },
+    { BACKEND, "user.revoke", "'user':'ann','jti':'parley-exp-1800003600-a','until_ms':1800003600000" },
+    { USER, "devices", "" },
+    { USER, "device.logout", "'device':'watch'" },
     { USER, "account.logout", "'device':'laptop'" },
     { USER, "account.logout", "'all':true" },
     { GUEST, "chats", "" }, /* the edge would reuse its check of the other tokens */

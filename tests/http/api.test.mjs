@@ -284,7 +284,7 @@ test('requests and responses match /v1/openapi.json', async () => {
   assert.deepEqual([page.messages[0].seq, page.messages[0].body], [seq, 'hi all']);
   for (const type of ['history', 'members', 'chat.get', 'chat.pin', 'chat.archive', 'chat.unread'])
     await call(type, { chat });
-  for (const type of ['chats', 'blocks', 'contacts', 'pushes', 'ping', 'read.all']) await call(type, {});
+  for (const type of ['chats', 'blocks', 'contacts', 'devices', 'pushes', 'ping', 'read.all']) await call(type, {});
   await call('who', { chat, seq });
   await call('search', { chat, query: 'hi', limit: 5 });
   await call('typing', { chat });
@@ -390,6 +390,7 @@ test('requests and responses match /v1/openapi.json', async () => {
   await call('chat.event', { chat: listed.chat, name: 'progress', data: '1' });
   await call('chat.delete', { chat: listed.chat, client_msg_id: 'o-delete' });
   await call('about', {});
+  await call('device.logout', { device: 'lost' });
   await call('push.remove', { user: owner, device: 'phone', secret: 's'.repeat(32) });
   await call('account.code', { code: 'none', client_msg_id: 'o-14' }, 401);
   const all = Object.keys(document.paths)

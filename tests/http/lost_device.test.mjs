@@ -71,7 +71,11 @@ test('a device without a recorded login is revoked, but the caller learns that i
 
 const ENDINGS = {
   'a logout of all devices': ['logged_out', (token) => call(token, 'account.logout', { all: true })],
-  'a logout of the device': ['logged_out', (token) => call(token, 'account.logout', { device: 'laptop' })],
+  'a logout of the device': [
+    'logged_out',
+    (token) => call(token, 'account.logout', { device: 'laptop' }),
+    { device: 'laptop' }, // otherwise an HTTP request could come from another device with the same token
+  ],
   "the account's deletion": ['logged_out', (token) => call(token, 'account.delete', { password })],
   'a password change': [
     'unauthorized',
@@ -80,10 +84,10 @@ const ENDINGS = {
   'a revocation of all tokens': ['unauthorized', (_, user) => call(key, 'user.revoke', { user })],
   'a revocation of the device': ['unauthorized', (_, user) => call(key, 'user.revoke', { user, device: 'laptop' })],
 };
-for (const [name, [expected, end]] of Object.entries(ENDINGS)) {
+for (const [name, [expected, end, fields]] of Object.entries(ENDINGS)) {
   test(`${name} gives ${expected} in an open session, at the next login and over HTTP`, async () => {
     const user = randomUUID();
-    const token = await signUp(user);
+    const token = await signUp(user, fields);
     const laptop = await logIn(server, token, 'laptop');
     assert.equal((await end(server.token(user, { iat: 1, jti: 'phone' }), user)).type, 'done');
     assert.equal(outcome(await laptop.ended()), expected);
@@ -109,4 +113,30 @@ test('the logout of one device does not tell the others to erase, even if it end
   await visit(laptop, 'laptop');
   await call(laptop, 'account.logout', { device: 'laptop' });
   assert.deepEqual([await visit(laptop, 'laptop'), await visit(phone, 'phone')], ['logged_out', 'unauthorized']);
+});
+
+test('account.logout of one device does not tell the others with its token to erase', async () => {
+  const token = await signUp('gus');
+  for (const device of ['laptop', 'phone']) await visit(token, device);
+  await call(token, 'account.logout', { device: 'laptop' });
+  assert.deepEqual([await visit(token, 'laptop'), await visit(token, 'phone')], ['logged_out', 'unauthorized']);
+});
+
+test('a password login works again after a thief has logged out the device', async () => {
+  const [own, stolen] = [await signUp('hal'), await signUp('hal')];
+  await visit(own, 'laptop');
+  await call(stolen, 'device.logout', { device: 'laptop' });
+  assert.equal(await visit(own, 'laptop'), 'logged_out');
+  assert.equal(await visit((await call(null, 'account.login', { user: 'hal', password })).token, 'laptop'), 'welcome');
+});
+
+test('account.logout takes the devices of its token, or all devices, off the list', async () => {
+  const listed = async () => ((await call(tokenOf('ida', -30), 'devices')).devices ?? []).map(({ device }) => device);
+  const [first, second] = [await signUp('ida'), await signUp('ida')];
+  await visit(first, 'laptop');
+  await visit(second, 'phone');
+  await call(first, 'account.logout');
+  assert.deepEqual(await listed(), ['phone']);
+  await call(second, 'account.logout', { all: true });
+  assert.deepEqual(await listed(), []);
 });

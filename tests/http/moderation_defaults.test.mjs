@@ -58,7 +58,7 @@ const OTHERS = {
     chat.clear chat.role chat.rules chat.answer chat.convert chat.notify chat.join chat.invite chat.uninvite`,
   'only the user sees its content': `chat.mute chat.pin chat.archive chat.unread chat.tag draft settings block
     contact.add contact.remove audience device.push push.remove account.login account.code account.password
-    account.logout account.delete`,
+    account.logout account.delete device.logout`,
   'only moderators see its content': 'report chat.ban',
   'it carries keys or ciphertext': 'keys.set keys.claim keys.send keys.sync keys.backup',
   'it needs an API key':

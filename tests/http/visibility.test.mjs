@@ -103,8 +103,8 @@ const READS = {
   threads: { requests: () => [{}], shows: listsThread },
 };
 const READS_WITHOUT_MESSAGES = `about blocks card cards chat.bans chat.browse chat.event chat.invites
-  chat.preview connect contacts keys.query keys.restore members ping pushes tenant.get tenant.usage typing unread
-  user.bans user.erased user.list user.presence user.search watch who`.split(/\s+/);
+  chat.preview connect contacts devices keys.query keys.restore members ping pushes tenant.get tenant.usage typing
+  unread user.bans user.erased user.list user.presence user.search watch who`.split(/\s+/);
 // These are for the backend. They ignore what a user has cleared, and a report keeps its message on purpose.
 // The inbox is exempt too: it delivers cleared entries, which the clients discard.
 const EXEMPT_READS = ['chat.list', 'reports', 'user.export'];

@@ -186,6 +186,19 @@ export async function tourFeatures(cluster, phase) {
     (await logIn(cluster, cluster.token(traveller, claims), 'phone')).close();
   execFileSync(cluster.binary, ['revoke', '--user', traveller, '--device', 'phone', '--data', cluster.data]);
 
+  // A revocation states an expiry and is repeated. The next one evicts the key devices. A logout then marks a device.
+  const revoke = (...args) => execFileSync(cluster.binary, ['revoke', '--user', ...args, '--data', cluster.data]);
+  const leaver = `leaver|${phase}`;
+  await call(leaver, 'keys.set', { put: [{ id: 'phone', keys: 'keys' }] }, { device: 'phone' });
+  for (let i = 0; i < 2; i++) revoke(leaver, '--token', 'parley-exp-4102444800-agent');
+  revoke(leaver);
+  const fresh = () => ({ jti: randomUUID(), iat: Date.now() / 1000 + 30 });
+  for (let i = 0; i < 2; i++) {
+    (await logIn(cluster, cluster.token(leaver, fresh()), 'phone')).close();
+    const { type, name } = await attempt(leaver, 'device.logout', { device: 'phone' }, fresh());
+    assert.match(name ?? type, /^(done|unsupported|unknown_type)$/); // it needs a finalized cluster
+  }
+
   // An admin removes a reaction.
   const room = await call(owner, 'chat.create', { kind: 'group', name: phase, members: [member] });
   const { seq } = await call(owner, 'send', { chat: room.chat, body: 'text' });

@@ -40,6 +40,7 @@ const LISTED = {
     sample: ({ previous }) => ({ as: 'ann', previous, clear_backup: true }),
     lines: 'manual',
   },
+  'device.logout': { fields: 'device', sample: () => ({ as: 'fay', device: 'phone' }), lines: 'user.revoke' },
   'account.logout': { fields: 'device all', sample: () => ({ as: 'fay', all: true }), lines: 'user.revoke' },
   'account.password': {
     fields: 'password new_password',
@@ -47,7 +48,7 @@ const LISTED = {
     lines: 'user.revoke manual',
   },
   'account.delete': { fields: 'password', sample: () => ({ as: 'fay' }) },
-  'user.revoke': { fields: 'user device jti logged_out_ms', sample: () => ({ user: 'bob' }) },
+  'user.revoke': { fields: 'user device jti logged_out_ms until_ms', sample: () => ({ user: 'bob' }) },
   'user.ban': {
     fields: 'user until_ms reason off delete_messages delete_until_ms',
     sample: () => ({ user: 'eve', delete_messages: true }),

@@ -470,6 +470,11 @@ TEST(accounts_and_presence_make_no_loop_wait_for_the_disk)
     MESH_MSG(account_ask, ACCOUNT_ASK, account_ask, &account);
     send_cold(w.s, &account_ask, ann);
 
+    Mesh__DevicesRead devices = MESH__DEVICES_READ__INIT;
+    devices.user = ann;
+    MESH_MSG(devices_read, DEVICES_READ, devices_read, &devices);
+    send_cold(w.s, &devices_read, ann);
+
     Mesh__CardAsk card = MESH__CARD_ASK__INIT;
     card.user = ann;
     card.known = card.large = true;

@@ -37,7 +37,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 static char *token(void *arg, const char *user)
 {
     player *p = arg;
-    return edge_jwt_create(mesh_buf_slice(&p->key), user, p->tenant, NULL, mesh_clock_now().wall / 1000, 24 * 3600);
+    return edge_jwt_issue(mesh_buf_slice(&p->key), user, p->tenant, NULL, mesh_clock_now().wall, 24 * 3600, 0);
 }
 
 static bool add_file(player *p, const char *path, const char *expect)

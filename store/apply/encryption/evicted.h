@@ -1,5 +1,6 @@
-/* Remembers the devices that had to make room for another. Unlike a removed device, an evicted one keeps its secrets
- * and registers again. A device that this list has forgotten counts as removed. */
+/* Remembers the devices that had to make room for another, and from level 17 those whose user's tokens were all
+ * revoked. Unlike a removed device, an evicted one keeps its secrets and registers again. A device that this list has
+ * forgotten counts as removed. */
 #ifndef STORE_EVICTED_H
 #define STORE_EVICTED_H
 

@@ -6,6 +6,7 @@
 
 #include "mesh/base/alloc.h"
 #include "mesh/base/num.h"
+#include "mesh/version.h"
 
 static bool is_same(const store_revoked *r, const char *device, const char *jti)
 {
@@ -29,17 +30,24 @@ static bool is_issued_by(const Mesh__Token *token, uint64_t ms)
     return ms > 0 && token->issued_ms <= ms;
 }
 
-bool store_revoked_tokens_contains(const store_user *user, const char *device, const Mesh__Token *token)
+uint64_t store_revoked_tokens_time(const store_user *user, const char *device, const Mesh__Token *token)
 {
     token = token != NULL ? token : &unknown_token;
     const bool is_bare = token->jti[0] == '\0' && token->device[0] == '\0';
+    const uint64_t until_ms = store_revoked_tokens_until(user, device != NULL ? device : token->device);
+    uint64_t ms = is_issued_by(token, until_ms) ? until_ms : 0;
     for (size_t i = 0; i < user->n_revoked; i++) {
         const store_revoked *r = &user->revoked[i];
         if (names_token(r, token) || (is_bare && token->issued_ms < r->bare_before_ms)) {
-            return true;
+            ms = mesh_max(ms, mesh_max(r->ms, 1)); /* a record applies whatever its time is */
         }
     }
-    return is_issued_by(token, store_revoked_tokens_until(user, device != NULL ? device : token->device));
+    return ms;
+}
+
+bool store_revoked_tokens_contains(const store_user *user, const char *device, const Mesh__Token *token)
+{
+    return store_revoked_tokens_time(user, device, token) > 0;
 }
 
 bool store_revoked_tokens_logged_out(const store_user *user, const char *device, const Mesh__Token *token)
@@ -48,7 +56,8 @@ bool store_revoked_tokens_logged_out(const store_user *user, const char *device,
     device = device != NULL ? device : token->device;
     for (size_t i = 0; i < user->n_revoked; i++) {
         const store_revoked *r = &user->revoked[i];
-        if ((names_token(r, token) || names_device(r, device)) && is_issued_by(token, r->logged_out_ms)) {
+        const bool is_named = r->device[0] != '\0' ? names_device(r, device) : names_token(r, token);
+        if (is_named && is_issued_by(token, r->logged_out_ms)) {
             return true;
         }
     }
@@ -146,7 +155,7 @@ static void revoke_all(store_user *user, uint64_t logged_out_ms, uint64_t now_ms
 
 /* Lets `row` take over from the device's earlier record, which then covers only its jti and can expire. Otherwise the
  * repeated logouts of one device would fill the list. */
-static void supersede(store_user *user, Store__RevokedRow *row, uint64_t now_ms)
+static void supersede(store_user *user, Store__RevokedRow *row, uint64_t now_ms, uint32_t level)
 {
     for (size_t i = 0; i < user->n_revoked; i++) {
         store_revoked *r = &user->revoked[i];
@@ -156,14 +165,23 @@ static void supersede(store_user *user, Store__RevokedRow *row, uint64_t now_ms)
         row->bare_before_ms = mesh_max(row->bare_before_ms, r->bare_before_ms);
         row->logged_out_ms = mesh_max(row->logged_out_ms, r->logged_out_ms);
         r->device[0] = '\0';
+        if (level >= STORE_GROUP_LEVEL_V2_1) {
+            r->logged_out_ms = 0; /* without its device, the record would log out every device that shares the token */
+        }
         if (r->jti[0] == '\0') {
             r->until_ms = now_ms - 1; /* nothing is left */
         }
     }
 }
 
+/* 0 stands for a record that never expires. */
+static uint64_t later_expiry(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms == 0 || b_ms == 0 ? 0 : mesh_max(a_ms, b_ms);
+}
+
 void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, const store_login *login,
-                              uint64_t logged_out_ms, uint64_t now_ms)
+                              uint64_t logged_out_ms, uint64_t now_ms, uint32_t level)
 {
     if (revoke->device[0] == '\0' && revoke->jti[0] == '\0') {
         revoke_all(user, logged_out_ms, now_ms);
@@ -187,10 +205,13 @@ void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, cons
             r->by[0] = '\0';
             r->bare_before_ms = mesh_max(r->bare_before_ms, row.bare_before_ms);
             r->logged_out_ms = mesh_max(r->logged_out_ms, row.logged_out_ms);
+            if (level >= STORE_GROUP_LEVEL_V2_1) {
+                r->until_ms = later_expiry(r->until_ms, row.until_ms);
+            }
             return;
         }
     }
-    supersede(user, &row, now_ms);
+    supersede(user, &row, now_ms, level);
     (void)add_new(user, &row, now_ms); /* cannot fail: add_new always makes room for a revocation */
 }
 

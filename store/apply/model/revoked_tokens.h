@@ -12,9 +12,9 @@
  * records its latest unbound token, and revoking the device revokes that token too. A *bare* token has no jti either,
  * and only its issue time identifies it. The user's earlier bare tokens end with it.
  *
- * From level 16, a revocation also records whether it is a *logout*: `account.logout` or `account.delete`. A client
- * erases its data when a logout has ended its token, so no other revocation may count as one. That includes the bare
- * tokens of other devices.
+ * From level 16, a revocation also records whether it is a *logout*: `device.logout`, `account.logout` or
+ * `account.delete`. A client erases its data when a logout has ended its token, so no other revocation may count as
+ * one. The logout of a device counts only for that device, although it may end the tokens of others.
  *
  * The one-time code in a login link is a token that is revoked when it is first used. Records of tokens and codes that
  * have expired are removed to make space. */
@@ -36,14 +36,17 @@
 /* Returns true if the token is revoked. `device` is NULL for an HTTP request. `token` is NULL if nothing is known about
  * it. */
 bool store_revoked_tokens_contains(const store_user *user, const char *device, const Mesh__Token *token);
+/* Returns the time of the token's latest revocation, or 0 if it is not revoked. The arguments are the same. */
+uint64_t store_revoked_tokens_time(const store_user *user, const char *device, const Mesh__Token *token);
 /* Returns true if a logout has ended the token. The arguments are those of store_revoked_tokens_contains. */
 bool store_revoked_tokens_logged_out(const store_user *user, const char *device, const Mesh__Token *token);
 /* Returns the issue time up to which this device's tokens are revoked, or 0 if none are. */
 uint64_t store_revoked_tokens_until(const store_user *user, const char *device);
 /* Revokes the matching tokens issued up to now_ms, and the unbound token of `login`, which may be NULL. Those
- * issued up to logged_out_ms, which is at most now_ms, count as logged out. The caller saves the user. */
+ * issued up to logged_out_ms, which is at most now_ms, count as logged out. `level` is the shard's. The caller saves
+ * the user. */
 void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, const store_login *login,
-                              uint64_t logged_out_ms, uint64_t now_ms);
+                              uint64_t logged_out_ms, uint64_t now_ms, uint32_t level);
 
 /* Redeems a one-time login code. The caller saves the user. Errors: FAULT_CONFLICT if another request has used the
  * code; FAULT_UNAUTHORIZED if the code was revoked; FAULT_RATE_LIMITED if the user already has STORE_REVOKED_TOKENS_MAX

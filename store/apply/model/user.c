@@ -274,6 +274,7 @@ static mesh_err load_device(store_users *users, store_user *user, mesh_slice id,
                               .seen_ms = row->seen_ms,
                               .push_secret = row->push_secret,
                               .spent_push_secret = row->spent_push_secret,
+                              .logged_out = row->logged_out,
                               .seen = row->seen };
     if (row->push != NULL) {
         device->push = mesh_alloc(sizeof *device->push);
@@ -401,6 +402,7 @@ void store_user_save_device(store_user *user, const store_device *device, store_
     row.seen = device->seen;
     row.push_secret = device->push_secret;
     row.spent_push_secret = device->spent_push_secret;
+    row.logged_out = device->logged_out;
     Store__PushRow push = STORE__PUSH_ROW__INIT;
     if (device->push != NULL) {
         push.number = device->push->number;

@@ -82,6 +82,7 @@ typedef struct store_device {
     /* Hashes of removal secrets, or 0; see store/apply/user/push.h. */
     uint64_t push_secret, spent_push_secret;
     store_login *login; /* NULL if none is recorded; see store/apply/model/revoked_tokens.h */
+    bool logged_out;    /* since its last attach */
 } store_device;
 
 /* One revocation; see store/apply/model/revoked_tokens.h. */

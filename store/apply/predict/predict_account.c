@@ -99,20 +99,33 @@ void store_predict_account_presence(store_prediction *p, const Mesh__Msg *msg)
     }
 }
 
+/* Returns what store_predict_user_devices does. */
+static const store_user *devices_and_targets(store_prediction *p, const char *id)
+{
+    const store_user *user = store_predict_user_devices(p, id);
+    for (size_t i = 0; user != NULL && i < user->n_devices; i++) {
+        if (user->devices[i].push != NULL) {
+            store_key key;
+            store_key_target(&key, user->slot, user->id, user->devices[i].id);
+            store_prediction_row(p, &key);
+        }
+    }
+    return user;
+}
+
+void store_predict_account_devices(store_prediction *p, const Mesh__Msg *msg)
+{
+    (void)devices_and_targets(p, msg->devices_read->user);
+}
+
 /* The search for one message in the inbox is not covered, because each of its rows names the next. */
 void store_predict_account_push_log(store_prediction *p, const Mesh__Msg *msg)
 {
     const Mesh__PushAsk *ask = msg->push_ask;
-    const store_user *user = store_predict_user_devices(p, ask->user);
+    const store_user *user = devices_and_targets(p, ask->user);
     store_key key;
     if (user == NULL) {
         return;
-    }
-    for (size_t i = 0; i < user->n_devices; i++) {
-        if (user->devices[i].push != NULL) {
-            store_key_target(&key, user->slot, user->id, user->devices[i].id);
-            store_prediction_row(p, &key);
-        }
     }
     store_key_push_result(&key, user->slot, user->id, UINT64_MAX);
     store_prediction_scan(p, &key, STORE_KV_BACKWARD, STORE_PREDICTION_ROWS);

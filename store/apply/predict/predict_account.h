@@ -11,6 +11,7 @@ store_predictor store_predict_account_blocks; /* also the check of a token */
 store_predictor store_predict_account_contacts;
 store_predictor store_predict_account_last_seen;
 store_predictor store_predict_account_presence;
+store_predictor store_predict_account_devices;
 store_predictor store_predict_account_push_log;
 
 #endif

@@ -203,6 +203,7 @@ void store_account_refuse_token(mesh_arena *arena, const store_user *user, const
 {
     const bool logged_out = store_revoked_tokens_logged_out(user, device, token);
     store_entry_respond_detail(arena, answer, FAULT_UNAUTHORIZED, logged_out ? FAULT_DETAIL_LOGGED_OUT : "");
+    answer->fault->revoked_ms = store_revoked_tokens_time(user, device, token);
 }
 
 void store_account_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)

@@ -38,7 +38,8 @@ mesh_err store_account_is_unused(store_fsm *fsm, mesh_arena *arena, store_user *
 mesh_err store_account_identity(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t *account_p);
 /* Serves account_ask: returns the user's password hash, name and revocation time. */
 store_fsm_reader store_account_read;
-/* Responds with FAULT_UNAUTHORIZED, and says whether a logout has ended the token. `device` is NULL over HTTP. */
+/* Responds with FAULT_UNAUTHORIZED, and says when the token was revoked, and whether a logout has ended it. `device`
+ * is NULL over HTTP. */
 void store_account_refuse_token(mesh_arena *arena, const store_user *user, const char *device, const Mesh__Token *token,
                                 Mesh__Msg *answer);
 /* Returns true if msg is a sign-up for an ID that has chats but no account. Those chats are meant for the ID's owner.

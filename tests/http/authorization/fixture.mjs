@@ -157,6 +157,7 @@ export class Fixture {
       erased: read('user.erased', { user: this.guest }),
       userToken: this.#acceptsOldToken(user),
       phoneToken: this.#acceptsOldToken(user, { device: 'phone' }),
+      tabletToken: this.#acceptsOldToken(user, { device: 'tablet' }),
       peerToken: this.#acceptsOldToken(peer),
     };
     const values = await Promise.all(Object.values(parts));

@@ -19,7 +19,7 @@ export const ALLOWED_TO_GUESTS = words(`
   chat.mute chat.pin chat.archive chat.unread chat.clear chat.tag draft settings
   profile card.set card block blocks report
   contact.add contact.remove contacts audience status watch focus typing chat.event
-  device.push push.remove pushes
+  devices device.logout device.push push.remove pushes
   keys.set keys.query keys.claim keys.send keys.sync keys.backup keys.restore
   account.create account.login account.code account.password account.logout account.delete`);
 

@@ -101,6 +101,7 @@ export const rows = [
   row('who', 'who', at('own'), READ, MEMBERS),
   row('blocks', 'blocks', none, READ),
   row('contacts', 'contacts', none, READ),
+  row('devices', 'devices', none, READ),
   row('pushes', 'pushes', none, READ),
   row('pushes for a late message', 'pushes', at('late'), READ),
   row('card', 'card', (f) => ({ user: f.peer }), READ),
@@ -319,6 +320,8 @@ export const rows = [
   row('tenant.suspend', 'tenant.state', () => ({ off: true }), TENANT_CHANGE, { familyKey: true }),
   row('tenant.suspend for an erasure', 'tenant.state', () => ({ erasing: true, off: true }), TENANT_CHANGE),
   row('user.erase', 'user.erased', (f) => ({ user: f.guest }), backend('erase'), { stores: true }),
+
+  row('device.logout', 'done', () => ({ device: 'tablet' }), { key: ['users'], stores: true }),
 
   // Account requests. A caller with an API key does not need the user's password.
   row('account.logout', 'done', () => ({ device: 'phone' }), ACCOUNT),

@@ -195,6 +195,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     uint64_t cursor = resync ? user->head : kept;
     device->cursor = cursor > device->cursor ? cursor : device->cursor;
     device->used_ms = fsm->stamp;
+    device->logged_out = false;
     if (attach->seen) {
         store_push_seen(user, device, cursor);
     }
@@ -296,16 +297,57 @@ uint64_t store_apply_logged_out_ms(const store_fsm *fsm, const Mesh__Revoke *rev
     return revoke->logout || revoke->gone ? fsm->stamp : mesh_min(revoke->logged_out_ms, fsm->stamp);
 }
 
+static bool names_device(const Mesh__Revoke *revoke, const store_device *device)
+{
+    if (revoke->jti[0] != '\0') {
+        return device->login != NULL && has_used(device->login, revoke->jti, 0);
+    }
+    return revoke->device[0] == '\0' || strcmp(revoke->device, device->id) == 0;
+}
+
+/* Takes the devices of a logout off the user's list. Their rows stay, because they also show that the user exists. A
+ * logout that is repeated after a restore spares the devices that were used after it. */
+static void mark_logged_out(store_fsm *fsm, store_user *user, const Mesh__Revoke *revoke, uint64_t logged_out_ms)
+{
+    if (store_users_load_devices(fsm->users, user) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return;
+    }
+    for (size_t i = 0; i < user->n_devices; i++) {
+        store_device *device = &user->devices[i];
+        const bool was_used_later = logged_out_ms < fsm->stamp && device->used_ms > logged_out_ms;
+        if (!device->logged_out && !was_used_later && names_device(revoke, device)) {
+            device->logged_out = true;
+            store_user_save_device(user, device, fsm->rows);
+        }
+    }
+}
+
+/* A revocation of all tokens, as by a password reset, says nothing about any device. The devices therefore keep their
+ * secrets, which may include the only copy of the recovery key. */
+static void remove_key_devices(store_fsm *fsm, store_user *user, const char *device, bool is_logout)
+{
+    if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && device[0] == '\0' && !is_logout) {
+        store_key_directory_evict_all(fsm, user);
+    } else {
+        store_key_directory_revoke(fsm, user, device);
+    }
+}
+
 /* Returns true if the revocation names a device that has a recorded login. */
 static bool revoke_tokens(store_fsm *fsm, store_user *user, const Mesh__Revoke *revoke)
 {
     const store_device *device = needs_logins(fsm, revoke) ? store_user_device(user, revoke->device) : NULL;
     const store_login *login = device != NULL ? device->login : NULL;
-    store_revoked_tokens_add(user, revoke, login, store_apply_logged_out_ms(fsm, revoke), fsm->stamp);
+    const uint64_t logged_out_ms = store_apply_logged_out_ms(fsm, revoke);
+    store_revoked_tokens_add(user, revoke, login, logged_out_ms, fsm->stamp, fsm->level);
+    if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && logged_out_ms > 0) {
+        mark_logged_out(fsm, user, revoke, logged_out_ms);
+    }
     /* A device keeps its encryption keys if only its token ends, because it may return with a new one. */
     if (revoke->jti[0] == '\0') {
         store_push_unregister(fsm, user, revoke->device);
-        store_key_directory_revoke(fsm, user, revoke->device);
+        remove_key_devices(fsm, user, revoke->device, logged_out_ms > 0);
     } else if (needs_logins(fsm, revoke)) {
         end_pushes_of_token(fsm, user, revoke->jti, 0);
     }

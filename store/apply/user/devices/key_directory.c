@@ -192,6 +192,21 @@ void store_key_directory_set(store_keyring *ring, store_user *user, const Mesh__
     publish(ring, user);
 }
 
+/* Removes the regular device of `login`, or all of them if it is empty, and publishes the change. */
+static void remove_logins(store_keyring *ring, store_user *user, const char *login)
+{
+    size_t before = ring->row.n_devices;
+    for (size_t i = before; i-- > 0;) {
+        const Store__KeyringDevice *device = ring->row.devices[i];
+        if (!device->dehydrated && (login[0] == '\0' || strcmp(device->login, login) == 0)) {
+            remove_device(ring, device);
+        }
+    }
+    if (ring->row.n_devices < before) {
+        publish(ring, user);
+    }
+}
+
 void store_key_directory_revoke(store_fsm *fsm, store_user *user, const char *login)
 {
     store_keyring ring = store_keyring_load(fsm, fsm->arena, user->id);
@@ -200,16 +215,16 @@ void store_key_directory_revoke(store_fsm *fsm, store_user *user, const char *lo
     } else {
         store_evicted_remove(&ring, login, "");
     }
-    size_t before = ring.row.n_devices;
-    for (size_t i = before; i-- > 0;) {
-        const Store__KeyringDevice *device = ring.row.devices[i];
-        if (!device->dehydrated && (login[0] == '\0' || strcmp(device->login, login) == 0)) {
-            remove_device(&ring, device);
-        }
+    remove_logins(&ring, user, login);
+}
+
+void store_key_directory_evict_all(store_fsm *fsm, store_user *user)
+{
+    store_keyring ring = store_keyring_load(fsm, fsm->arena, user->id);
+    for (size_t i = 0; i < ring.row.n_devices; i++) {
+        store_evicted_add(&ring, ring.row.devices[i]); /* ignores the dehydrated device, which has no login */
     }
-    if (ring.row.n_devices < before) {
-        publish(&ring, user);
-    }
+    remove_logins(&ring, user, "");
 }
 
 void store_key_directory_erase(store_fsm *fsm, store_user *user)

@@ -14,6 +14,8 @@ bool store_key_directory_loses_keys(const store_keyring *ring, const Mesh__KeysS
 void store_key_directory_set(store_keyring *ring, store_user *user, const Mesh__KeysSet *set, char *login);
 /* Removes the device that was added under `login`. If that is empty, removes all but the dehydrated device. */
 void store_key_directory_revoke(store_fsm *fsm, store_user *user, const char *login);
+/* Evicts all but the dehydrated device, so that each may register again (store/apply/encryption/evicted.h). */
+void store_key_directory_evict_all(store_fsm *fsm, store_user *user);
 /* Deletes the keyring row and the identity. store_keyring_erase_step deletes the other rows. */
 void store_key_directory_erase(store_fsm *fsm, store_user *user);
 

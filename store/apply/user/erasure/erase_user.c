@@ -241,7 +241,7 @@ static void begin(store_fsm *fsm, store_user *user, bool guests_inherit_last)
     *user->erasing = (store_erasing){ .number = mesh_max(fsm->stamp, before + 1), .phase = STORE_ERASE_IN_CONTACTS };
     user->erasing->guests_inherit_last = guests_inherit_last;
     store_revoked_tokens_free(user); /* the records of logouts name the user's devices */
-    store_revoked_tokens_add(user, &all, NULL, 0, fsm->stamp);
+    store_revoked_tokens_add(user, &all, NULL, 0, fsm->stamp, fsm->level);
     store_push_drop(fsm, user);
     store_key_directory_erase(fsm, user);
     store_user_drop_devices(user, fsm->rows);

@@ -57,3 +57,20 @@ TEST(header_of_a_login_code_is_unchanged)
     assert_string_equal(after.user, before.user);
     free(code);
 }
+
+TEST(only_a_well_formed_jti_states_an_expiry)
+{
+    assert_int_equal(edge_jwt_accepted_until("parley-exp-1700000000-a", 0, 60), UINT64_C(1700000060000));
+    assert_int_equal(edge_jwt_accepted_until("parley-exp-1700000000-a", 1000, 0), UINT64_C(1700000000000));
+    assert_int_equal(edge_jwt_accepted_until("own", 1000, 60), 61000);
+    static const char *const others[] = { "",
+                                          "exp-1-a",
+                                          "parley-exp-",
+                                          "parley-exp--1-a",
+                                          "parley-exp-17",
+                                          "parley-exp-1e9-a",
+                                          "parley-exp-170000000000-a" };
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        assert_int_equal(edge_jwt_accepted_until(others[i], 0, 60), 0);
+    }
+}

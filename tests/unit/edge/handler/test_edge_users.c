@@ -1,5 +1,6 @@
 /* Tests blocks, message requests and profiles at the edge: the resulting mesh messages, and the fields that clients
  * receive depending on their features. */
+#include "mesh/version.h"
 #include "tests/fixtures/edge/edge.h"
 
 /* Logs in a second device of alice with these features. */
@@ -208,6 +209,27 @@ EDGE_TEST(profile_card_requests_go_to_the_users_store)
     assert_false(ask->card_ask->known);
     send_json(w, id, "{\"id\":6,\"type\":\"account.logout\"}");
     assert_error(w, id, 6, FAULT_UNKNOWN_TYPE);
+}
+
+EDGE_TEST(device_requests_need_a_finalized_cluster)
+{
+    world *w = *state;
+    edge_lower_level(w, STORE_GROUP_LEVEL_V2);
+    edge_session_id id = login(w);
+    send_json(w, id, "{\"id\":4,\"type\":\"devices\"}");
+    assert_error(w, id, 4, FAULT_UNSUPPORTED);
+    send_json(w, id, "{\"id\":5,\"type\":\"device.logout\",\"device\":\"lost\"}");
+    assert_error(w, id, 5, FAULT_UNSUPPORTED);
+    assert_mesh_idle(w);
+
+    set_ring(w, true, false);
+    send_json(w, id, "{\"id\":6,\"type\":\"devices\"}");
+    assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_DEVICES_READ)->devices_read->user, "default/alice");
+    send_json(w, id, "{\"id\":7,\"type\":\"device.logout\",\"device\":\"lost\"}");
+    const Mesh__Revoke *revoke = edge_only(w, ROUTER1, MESH__MSG__BODY_REVOKE)->revoke;
+    assert_string_equal(revoke->device, "lost");
+    assert_true(revoke->logout);
+    assert_rejected(w, id, "\"device.logout\""); /* an empty ID would log out every device */
 }
 
 EDGE_TEST(invalid_user_requests_are_rejected)

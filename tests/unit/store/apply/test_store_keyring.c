@@ -166,14 +166,20 @@ static Mesh__Msg *back_up(char *session)
     return call_as("", 0, REQUEST(KEYS_BACKUP, keys_backup, &backup));
 }
 
-static void revoke_login(char *login)
+static void end_login(char *login, bool logout)
 {
     Mesh__Revoke request = MESH__REVOKE__INIT;
     MESH_MSG(msg, REVOKE, revoke, &request);
     msg.key = request.user = ANN;
     request.device = login;
+    request.logout = logout;
     ASSERT_KIND(fixture_call(home(), &msg), DONE);
     pair_settle(shards);
+}
+
+static void revoke_login(char *login)
+{
+    end_login(login, false);
 }
 
 /* Edits the stored keyring row, to reach states that would need a restore or very many requests. */
@@ -380,8 +386,30 @@ TEST(latest_evictions_are_remembered_until_a_return_or_revocation)
     add_device("again", "n1", "");
     assert_false(is_evicted("n0") || is_evicted("n1"));
     assert_true(is_evicted("n2"));
-    revoke_login("");
+    end_login("", true);
     assert_false(is_evicted("n2"));
+    pair_destroy(shards);
+}
+
+TEST(revoking_all_tokens_evicts_the_devices)
+{
+    begin();
+    add_devices(MESH_KEYS_DEVICES);
+    revoke_login("");
+    assert_int_equal(directory()->n_devices, 0);
+    assert_true(is_evicted("login") && is_evicted("n0") && is_evicted("n9"));
+    revoke_login("n0");
+    assert_false(is_evicted("n0"));
+    pair_destroy(shards);
+}
+
+TEST(revoking_all_tokens_removes_the_devices_at_level_16)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V2);
+    begin();
+    add_devices(MESH_KEYS_DEVICES);
+    revoke_login("");
+    assert_false(is_evicted("login") || is_evicted("n0"));
     pair_destroy(shards);
 }
 

@@ -222,6 +222,66 @@ TEST(repeated_logouts_of_one_device_do_not_fill_the_list)
     fixture_destroy(r);
 }
 
+static void revoke_until(harness *r, const char *jti, uint64_t until_ms)
+{
+    Mesh__Revoke body = MESH__REVOKE__INIT;
+    body.user = fixture_qualify(r, "bob");
+    body.jti = (char *)(uintptr_t)jti;
+    body.until_ms = until_ms;
+    MESH_MSG(msg, REVOKE, revoke, &body);
+    msg.key = body.user;
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
+}
+
+TEST(repeated_revocation_keeps_the_later_expiry_after_finalize)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V2);
+    harness *r = fixture_ready();
+    revoke_until(r, "early", 1);
+    revoke_until(r, "early", 0);
+    revoke_until(r, "t-1", 1); /* a new record drops the expired ones */
+    ASSERT_KIND(ask_http(r, 1, "early"), BLOCK_LIST);
+
+    fixture_raise_level(r, STORE_GROUP_LEVEL_V2_1);
+    revoke_until(r, "t-1", 0);
+    revoke_until(r, "t-2", 1);
+    revoke_until(r, "t-2", UINT64_MAX);
+    const uint64_t revoked_ms = r->core->fsm->stamp;
+    revoke_until(r, "t-3", 1);
+    ASSERT_FAULT(ask_http(r, 1, "t-1"), FAULT_UNAUTHORIZED);
+    assert_int_equal(ask_http(r, 1, "t-2")->fault->revoked_ms, revoked_ms);
+    fixture_destroy(r);
+}
+
+static Mesh__Msg *list_devices(harness *r, char *user)
+{
+    Mesh__DevicesRead body = MESH__DEVICES_READ__INIT;
+    body.user = user;
+    MESH_MSG(msg, DEVICES_READ, devices_read, &body);
+    msg.key = fixture_qualify(r, "bob");
+    return fixture_call(r, &msg);
+}
+
+TEST(logout_takes_a_device_off_the_list_only_after_finalize)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V2);
+    harness *r = fixture_ready();
+    ASSERT_KIND(hello(r, "phone", 1, "t-1"), ATTACHED);
+    ASSERT_KIND(log_out_all(r), DONE);
+    fixture_raise_level(r, STORE_GROUP_LEVEL_V2_1);
+    assert_int_equal(list_devices(r, "default/bob")->device_list->n_devices, 1);
+
+    const uint64_t before_laptop = r->core->fsm->stamp;
+    fixture_sleep(r, 100);
+    ASSERT_KIND(hello(r, "laptop", before_laptop + 1, "t-2"), ATTACHED);
+    repeat_logout(r, before_laptop);
+    const Mesh__DeviceList *list = list_devices(r, "default/bob")->device_list;
+    assert_int_equal(list->n_devices, 1);
+    assert_string_equal(list->devices[0]->device, "laptop");
+    ASSERT_FAULT(list_devices(r, "default/eve"), FAULT_MALFORMED);
+    fixture_destroy(r);
+}
+
 /* The leader checks the token before it logs the attach, and does not see the mark that precedes it in the log. */
 TEST(password_login_that_races_with_the_guest_mark_is_refused)
 {
