@@ -55,3 +55,25 @@ test('an evicted device returns with its secrets, and a removed one does not', a
   await until('the device reports the eviction', () => back.encryption.error?.name === 'evicted');
   assert.equal(await back.encryption.recoveryKey(), recoveryKey);
 });
+
+test('a device keeps its unsaved recovery key if all tokens are revoked, but not if the device is', async (t) => {
+  const site = await Site.up(t);
+  const token = () => site.server.token('ann', { iat: Date.now() / 1000, jti: randomUUID() });
+  const [bob, ann] = [await site.login('bob'), await site.login('ann', { recoveryKey: undefined, token })];
+  const recoveryKey = await ann.encryption.recoveryKey();
+  const chat = await createGroup(bob, ann);
+  const devices = async () => (await callApi(site.server, token(), 'keys.query', {})).frame.members[0].devices;
+
+  // The second return must not wait for the pause between evictions.
+  for (const text of ['first', 'second']) {
+    site.server.command('revoke', '--user', 'ann');
+    await until('the device is back', async () => (await devices()).some(({ dehydrated }) => !dehydrated));
+    await deliver(bob, chat, text, ann);
+    assert.deepEqual([ann.encryption.state, await ann.encryption.recoveryKey()], ['ready', recoveryKey]);
+  }
+
+  await ann.live();
+  site.server.command('revoke', '--user', 'ann', '--device', ann.connection.device);
+  await until('the device is locked', () => ann.encryption.state === 'locked');
+  assert.equal(await ann.encryption.recoveryKey(), undefined);
+});

@@ -12,7 +12,9 @@ use crate::wire::KeyDirectory;
 use serde_json::json;
 use std::rc::Rc;
 
-/// The minimum time between two registrations after an eviction.
+/// Per user, without the dehydrated device.
+const DEVICES_MAX: usize = 10;
+/// The minimum time between two returns that evict another device.
 const RETURN_MS: u64 = 3600 * 1000;
 
 impl Device {
@@ -110,8 +112,12 @@ impl Device {
         Ok(())
     }
 
-    /// The pause keeps eleven running devices from evicting each other without end.
+    /// The pause keeps eleven running devices from evicting each other without end. A directory with room needs none,
+    /// as after a password reset, which evicts every device.
     async fn return_after_eviction(&mut self, own: &KeyDirectory, secrets: Secrets) -> Result<()> {
+        if own.devices.iter().filter(|device| !device.is_dehydrated()).count() < DEVICES_MAX {
+            return self.register(own, Some(secrets)).await;
+        }
         let message = "the user has more than 10 active devices; log out on one, and restart this one";
         self.problem = Some(Error::new("evicted", message));
         if self.returned_ms.is_none_or(|time| wall_ms().abs_diff(time) >= RETURN_MS) {

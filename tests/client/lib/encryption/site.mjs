@@ -61,12 +61,12 @@ export class Site {
 
   // Like login(), but does not connect. `Client` and `createEngine` may be those of another release.
   client(user, { Client = BaseClient, createEngine, ...given } = {}) {
-    const { rows = new MemoryRows(), tamper, delay, isPlain = false, ...options } = given;
+    const { rows = new MemoryRows(), tamper, delay, isPlain = false, token, ...options } = given;
     const client = new Client(
       {
         url: this.url,
         user,
-        token: () => this.server.token(user),
+        token: token ?? (() => this.server.token(user)),
         encryption: isPlain ? undefined : encryption({ recoveryKey: recoveryKeyOf(user), ...options }, rows),
       },
       {

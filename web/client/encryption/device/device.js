@@ -25,7 +25,8 @@ import { Wanted } from './wanted.js';
  */
 
 const DEHYDRATED_WAITING = 500; // the dehydrated device is replaced when its mailbox has this many messages
-const RETURN_MS = 3600 * 1000; // the minimum time between two registrations after an eviction
+const DEVICES_MAX = 10; // per user, without the dehydrated device
+const RETURN_MS = 3600 * 1000; // the minimum time between two returns that evict another device
 const CHECKED_MAX = 10000;
 
 const locked = () => new ParleyError({ name: 'locked', message: 'this device is locked; unlock or approve it first' });
@@ -171,10 +172,13 @@ export class Device {
   }
 
   /**
-   * The pause keeps eleven running devices from evicting each other without end.
+   * The pause keeps eleven running devices from evicting each other without end. A directory with room needs none, as
+   * after a password reset, which evicts every device.
    * @param {OwnDirectory} own
    */
   async #returnAfterEviction(own) {
+    const hasRoom = own.devices.filter(({ dehydrated }) => !dehydrated).length < DEVICES_MAX;
+    if (hasRoom) return this.#register(own, this.#state.secrets);
     const message = 'the user has more than 10 active devices; log out on one, and restart this one';
     this.#error = { name: 'evicted', message, code: 0 };
     if (Math.abs(Date.now() - this.#returnedMs) < RETURN_MS) return;
