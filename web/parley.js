@@ -123,7 +123,7 @@ function changeReactions(reactions, { reaction, off }, own) {
 // - "changes": the `state` frame, only with the feature "state". Its values replace earlier ones, whichever device
 //   changed them. All values are sent again after "resync".
 export class Parley extends EventTarget {
-  /** True if `account.logout` or `account.delete` has ended the token. The page should then erase the user's data. */
+  /** True if a logout or `account.delete` has ended the token. The page should then erase the user's data. */
   loggedOut = false;
   #driver;
   #storage;

@@ -224,18 +224,25 @@ test('unsent messages, drafts and keys survive the revocation of the token', asy
   assert.equal(await device.page.inputValue('#text'), LONG_DRAFT);
 });
 
-test('a password change offers the unsaved recovery key, with which the kept messages are sent', async (t) => {
+test('a password change keeps the unsaved recovery key, and offers it first if the server would not', async (t) => {
   const device = await Device.open(t, { encrypted: true });
   const { page } = device;
   const press = (name) => page.getByRole('button', { name, exact: true }).last().click();
   await page.getByText('Save your recovery key').waitFor();
+  const recoveryKey = () =>
+    page.evaluate(async () => (await import('/app/model.js')).model.client.encryption.recoveryKey());
+  const key = await recoveryKey();
   await chooseSetting(page, 'account', 'Change password…');
+  await page.press('#old-password', 'Escape');
+  // A server whose upgrade is not finalized
+  await page.evaluate(async () => {
+    const { server } = (await import('/app/model.js')).model.client.connection;
+    server.features = server.features.filter((name) => name !== 'devices');
+  });
+  await press('Change password…');
+  await page.locator('#popup').getByText('Show key').waitFor();
   await pick(page, 'Change password…');
   await page.press('#old-password', 'Escape');
-  await press('Change password…');
-  await pick(page, 'Show key');
-  const key = await page.locator('#popup .key').textContent();
-  await press('I’ve saved it');
   await closeSettings(page);
 
   await device.writeOffline();
@@ -246,10 +253,8 @@ test('a password change offers the unsaved recovery key, with which the kept mes
   await openChat(page, 'Notes');
   await device.sees('secret sent');
   assert.equal(await page.inputValue('#text'), LONG_DRAFT);
-  await press('Unlock');
-  await page.locator('#popup').getByLabel('Recovery key').fill(key);
-  await page.keyboard.press('Enter');
   await device.sees('secret unsent');
+  assert.equal(await recoveryKey(), key);
 });
 
 test('the token of an earlier logout does not erase the data of a later login', async (t) => {

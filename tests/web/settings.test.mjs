@@ -65,7 +65,7 @@ test('the settings and the look', async (t) => {
   const { page, context } = await login(
     'ann',
     'Ann',
-    { bypassCSP: true, viewport: { width: 1100, height: 700 } },
+    { bypassCSP: true, viewport: { width: 1100, height: 700 }, claims: { iat: Date.now() / 1000 } },
     mock,
   );
   const phone = (await login('bob', 'Bob', { ...PHONE, bypassCSP: true }, mock)).page;
@@ -198,10 +198,12 @@ test('the settings and the look', async (t) => {
     const gateway = await Gateway.open(() => ({ status: 201 }));
     step.after(() => gateway.close());
     const other = await login('ann', 'Ann', { claims: { jti: 'other' } }); // without it, both tokens would end
-    for (const [n, one] of [page, other.page].entries())
-      await call(one, 'registerPush', { ...subscription(gateway, `/push/${n}`), key });
     await openSettings(page, 'devices');
-    await screen.locator('#devices li').first().waitFor();
+    await screen.locator('#devices li', { hasText: 'Last used' }).waitFor(); // it has no push registration yet
+    await closeSettings(page);
+    await call(other.page, 'registerPush', { ...subscription(gateway, '/push/other'), key });
+    await openSettings(page, 'devices');
+    await screen.locator('#devices li', { hasText: 'Web browser' }).waitFor();
     assert.equal(await screen.locator('#devices li').count(), 1, 'this device is not among the others');
     await shoot(page, 'settings-other-device');
     await screen.locator('#devices').getByRole('button', { name: 'Log out' }).click();
@@ -209,7 +211,6 @@ test('the settings and the look', async (t) => {
     await page.click('#confirm-yes');
     await other.page.locator('#login').waitFor();
     await screen.locator('#devices').waitFor({ state: 'detached' });
-    await call(page, 'registerPush');
     await closeSettings(page);
     await other.context.close();
   });

@@ -346,7 +346,7 @@ export const hasPassword = () => Boolean(loginOf(current)?.hasPassword);
  * @param {string} type
  * @param {Record<string, unknown>} fields
  */
-export const accountRequest = (type, fields) => request(type, fields, { token: loginOf(current)?.token });
+const accountRequest = (type, fields) => request(type, fields, { token: loginOf(current)?.token });
 
 /** Erases the current login, and the account's data outside the client's storage. */
 function forgetAccount() {

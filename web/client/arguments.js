@@ -307,6 +307,8 @@ export const ASYNCHRONOUS = {
   card: { user },
   cards: { users: list(user) },
   pushes: { message: optional(record) },
+  devices: {},
+  logOutDevice: { device: id },
   request: { type: id, fields: optional(record) },
 };
 

@@ -17,6 +17,7 @@ import type {
   ContactList,
   DevicePush,
   Invite,
+  ListedDevice,
   MemberList,
   Message,
   MessageAt,
@@ -118,7 +119,7 @@ export interface Connection {
   live: boolean;
   /** The server's welcome message, with its limits, features and Web Push key. */
   server?: Welcome;
-  /** While online: the ID of this device, as `pushes()` lists it. */
+  /** While online: the ID of this device, as `devices()` lists it. */
   device?: string;
   /** While offline: the time of the next attempt, in ms since the Unix epoch. */
   retryAtMs?: number;
@@ -179,7 +180,7 @@ export interface ErrorData {
   /** The user's mute or ban in the chat, if that caused the error. */
   restriction?: Restriction;
   /**
-   * For `unauthorized`: true if `account.logout` or `account.delete` has ended the token. The client keeps its data
+   * For `unauthorized`: true if a logout or `account.delete` has ended the token. The client keeps its data
    * until you call `erase()`. Do not erase after another refusal, because unsent messages and keys would be lost.
    */
   loggedOut?: boolean;
@@ -1000,6 +1001,13 @@ export declare class Client<M extends Metadata = Metadata> {
    * those of the notification for that message.
    */
   pushes(message?: MessageAt): Promise<PushList>;
+  /** Lists the user's devices that are not logged out, the most recently used first. See also `connection.device`. */
+  devices(): Promise<ListedDevice[]>;
+  /**
+   * Revokes a device's tokens, so that its connection's error has `loggedOut`. Needs a connection, and a token with
+   * `iat`. With `tokenUnknown`, the device had no recorded login, so its token may still work under another device ID.
+   */
+  logOutDevice(device: string): Promise<{ tokenUnknown: boolean }>;
   /** Sends any protocol request that has no method of its own. Fields and response use camelCase. */
   request(type: string, fields?: Record<string, Json>): Promise<Json>;
 

@@ -365,6 +365,15 @@ export class RequestMethods extends ChannelMethods {
   pushes(message = {}) {
     return this.#client.call('ask', 'pushes', message);
   }
+  /** @returns {Promise<import('./protocol.js').ListedDevice[]>} */
+  async devices() {
+    return (await this.#client.call('ask', 'devices', {})).devices ?? [];
+  }
+  /** It is not queued, because a late logout could end a later login of the device. @param {string} device */
+  async logOutDevice(device) {
+    const { tokenUnknown = false } = await this.#client.call('ask', 'device.logout', { device });
+    return { tokenUnknown };
+  }
   /** @param {string} type @param {Record<string, any>} [fields] */
   request(type, fields = {}) {
     return this.#client.ask(type, fields);

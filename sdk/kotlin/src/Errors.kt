@@ -4,7 +4,7 @@ package parley
 sealed class ParleyException(val name: String, override val message: String, cause: Throwable?) : Exception(cause) {
     val kind get() = ErrorKind.entries.find { it.name.lowercase() == name } ?: ErrorKind.UNKNOWN
 
-    /** True if `account.logout` or `account.delete` has ended the token. The client keeps its data until `logout`. */
+    /** True if a logout or `account.delete` has ended the token. The client keeps its data until `logout`. */
     val loggedOut get() = this is ServerException && frame.loggedOut
 
     override fun toString() = "$name: $message"

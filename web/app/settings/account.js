@@ -38,10 +38,15 @@ const askNewPassword = (at) =>
     },
   );
 
-/** A password change locks every device, and this one then forgets the recovery key. @param {Element} at */
+/**
+ * Until its upgrade is finalized, and it lists `devices`, a server removes every device at a password change. This one
+ * then forgets the recovery key.
+ * @param {Element} at
+ */
 function startPasswordChange(at) {
   const recovery = model.encryption.value?.recovery;
-  if (!recovery?.isUnsaved) return askNewPassword(at);
+  const keepsKeys = model.client.connection.server?.features?.includes('devices');
+  if (keepsKeys || !recovery?.isUnsaved) return askNewPassword(at);
   openMenu(model, { at, title: t.keyUnsaved }, [
     { label: t.showKey, run: () => report(model, recovery.show()) },
     { label: t.changePassword, run: () => askNewPassword(at), isDanger: true },

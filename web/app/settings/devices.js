@@ -1,10 +1,9 @@
-// Settings > Devices: installing the app, and logging out this device or others. The server lists only the devices that
-// are registered for push notifications.
+// Settings > Devices: installing the app, and logging out this device or others.
 import { fetchLoginOptions } from '../accounts.js';
-import { formatMoment } from '../../client/view/format.js';
+import { describeDevice, loadOtherDevices, logoutQuestion } from '../../client/view/devices.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
-import { accountRequest, logOutEverywhere } from '../login.js';
+import { logOutEverywhere } from '../login.js';
 import { model } from '../model.js';
 import { openConfirm } from '../popup.js';
 import { t } from '../../client/view/texts.js';
@@ -12,27 +11,26 @@ import { action, caption, report } from './controls.js';
 import { leave } from './profile_menu.js';
 import { installer } from './start.js';
 
-/** @typedef {import('../../client/protocol.js').RungDevice} Device */
+/** @typedef {import('../../client/protocol.js').ListedDevice} Device */
 
 /** @type {Device[]} */
 let others = [];
-let hasAccounts = false; // a server without accounts cannot log out other devices
+let hasAccounts = false; // a server without accounts cannot log out all devices at once
 
 /** Fetches the user's other devices. */
 export async function loadDevices() {
-  const [{ devices: all = [] }, { accounts }] = await Promise.all([model.client.pushes(), fetchLoginOptions()]);
+  const [listed, { accounts }] = await Promise.all([loadOtherDevices(model.client), fetchLoginOptions()]);
   hasAccounts = Boolean(accounts);
-  others = all.filter(({ device }) => device !== model.client.connection.device);
+  others = listed;
 }
 
 /** @param {Device} one */
-function deviceRow({ device, platform = 'none', registeredMs = 0 }) {
-  const name = t.platforms[platform];
-  const run = () => report(model, accountRequest('account.logout', { device }).then(loadDevices));
-  const text = `${name}: ${t.logOutLoses}`;
-  const ask = () => openConfirm(model, { title: t.logOutDeviceAsk, text, action: t.logOut, isDanger: true }, run);
-  return html`<li class="setting">${icon(platform === 'web' ? 'monitor' : 'smartphone')}
-    ${caption(name, t.registered(formatMoment(registeredMs)))}${hasAccounts ? action(t.logOut, ask, true) : nothing}</li>`;
+function deviceRow(one) {
+  const { name, detail, isPhone } = describeDevice(one);
+  const run = () => report(model, model.client.logOutDevice(one.device).then(loadDevices));
+  const ask = () => openConfirm(model, { ...logoutQuestion(one), isDanger: true }, run);
+  return html`<li class="setting">${icon(isPhone ? 'smartphone' : 'monitor')}
+    ${caption(name, detail)}${action(t.logOut, ask, true)}</li>`;
 }
 
 /** @param {Element} at */

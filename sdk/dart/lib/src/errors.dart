@@ -10,7 +10,7 @@ sealed class ParleyException implements Exception {
   /// An explanation for developers. Its wording may change.
   String get message;
 
-  /// True if `account.logout` or `account.delete` has ended the token. The client keeps its data until `logout`.
+  /// True if a logout or `account.delete` has ended the token. The client keeps its data until `logout`.
   bool get loggedOut => switch (this) {
     ServerException(:final frame) => frame.loggedOut,
     ClientException() => false,

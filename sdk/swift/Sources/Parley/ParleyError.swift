@@ -78,7 +78,7 @@ public struct ParleyError: LocalizedError, Hashable, CustomStringConvertible {
     if frame.code > 0 { self.init(frame) } else { self.init(name: frame.name, frame.message) }
   }
 
-  /// True if `account.logout` or `account.delete` has ended the token. The client keeps its data until `logout`.
+  /// True if a logout or `account.delete` has ended the token. The client keeps its data until `logout`.
   public var loggedOut: Bool { frame?.loggedOut ?? false }
 
   public var kind: Kind { Kind(rawValue: name) ?? .unknown }

@@ -813,9 +813,9 @@ export default {
   noBlocked: 'لم تحظر أحدًا.',
   thisDevice: 'هذا الجهاز',
   otherDevices: 'الأجهزة الأخرى',
-  otherDevicesHelp: 'تظهر هنا الأجهزة التي تتلقى الإشعارات الفورية فقط.',
+  otherDevicesHelp: 'سجّل الخروج من أي جهاز فقدته أو لا تعرفه.',
   platforms: { web: 'متصفح ويب', apns: 'جهاز آبل', fcm: 'جهاز أندرويد', none: 'جهاز' },
-  registered: (when) => `وقت التسجيل: ${when}`,
+  lastUsed: (when) => `آخر استخدام: ${when}`,
   logOutDeviceAsk: 'هل تريد تسجيل الخروج من هذا الجهاز؟',
   logOutEverywhereAsk: 'هل تريد تسجيل الخروج من كل الأجهزة، ومنها هذا الجهاز؟',
   logOutLoses:

@@ -824,9 +824,9 @@ export default {
   noBlocked: 'Du hast niemanden blockiert.',
   thisDevice: 'Dieses Gerät',
   otherDevices: 'Andere Geräte',
-  otherDevicesHelp: 'Nur Geräte, die Push-Benachrichtigungen erhalten, werden aufgeführt.',
+  otherDevicesHelp: 'Melde jedes Gerät ab, das du verloren hast oder nicht kennst.',
   platforms: { web: 'Webbrowser', apns: 'Apple-Gerät', fcm: 'Android-Gerät', none: 'Gerät' },
-  registered: (when) => `Registriert: ${when}`,
+  lastUsed: (when) => `Zuletzt verwendet: ${when}`,
   logOutDeviceAsk: 'Dieses Gerät abmelden?',
   logOutEverywhereAsk: 'Überall abmelden, auch auf diesem Gerät?',
   logOutLoses:

@@ -802,9 +802,9 @@ export default {
   noBlocked: 'You haven’t blocked anyone.',
   thisDevice: 'This device',
   otherDevices: 'Other devices',
-  otherDevicesHelp: 'Only devices that receive push notifications are listed.',
+  otherDevicesHelp: 'Log out any device that you have lost or don’t recognize.',
   platforms: { web: 'Web browser', apns: 'Apple device', fcm: 'Android device', none: 'Device' },
-  registered: (/** @type {string} */ when) => `Registered: ${when}`,
+  lastUsed: (/** @type {string} */ when) => `Last used: ${when}`,
   logOutDeviceAsk: 'Log out this device?',
   logOutEverywhereAsk: 'Log out everywhere, including this device?',
   logOutLoses:

@@ -829,9 +829,9 @@ export default {
   noBlocked: 'No has bloqueado a nadie.',
   thisDevice: 'Este dispositivo',
   otherDevices: 'Otros dispositivos',
-  otherDevicesHelp: 'Solo se muestran los dispositivos que reciben notificaciones push.',
+  otherDevicesHelp: 'Cierra la sesión de cualquier dispositivo que hayas perdido o no reconozcas.',
   platforms: { web: 'Navegador web', apns: 'Dispositivo Apple', fcm: 'Dispositivo Android', none: 'Dispositivo' },
-  registered: (when) => `Registrado: ${when}`,
+  lastUsed: (when) => `Último uso: ${when}`,
   logOutDeviceAsk: '¿Cerrar la sesión de este dispositivo?',
   logOutEverywhereAsk: '¿Cerrar sesión en todos los dispositivos, incluido este?',
   logOutLoses:

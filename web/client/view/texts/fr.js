@@ -829,9 +829,9 @@ export default {
   noBlocked: 'Vous n’avez bloqué personne.',
   thisDevice: 'Cet appareil',
   otherDevices: 'Autres appareils',
-  otherDevicesHelp: 'Seuls les appareils qui reçoivent des notifications push sont affichés.',
+  otherDevicesHelp: 'Déconnectez tout appareil que vous avez perdu ou que vous ne reconnaissez pas.',
   platforms: { web: 'Navigateur web', apns: 'Appareil Apple', fcm: 'Appareil Android', none: 'Appareil' },
-  registered: (when) => `Enregistré\u00a0: ${when}`,
+  lastUsed: (when) => `Dernière utilisation\u00a0: ${when}`,
   logOutDeviceAsk: 'Déconnecter cet appareil\u00a0?',
   logOutEverywhereAsk: 'Vous déconnecter partout, y compris sur cet appareil\u00a0?',
   logOutLoses:

@@ -786,9 +786,9 @@ export default {
   noBlocked: 'ブロック中のユーザーはいません。',
   thisDevice: 'このデバイス',
   otherDevices: '他のデバイス',
-  otherDevicesHelp: 'プッシュ通知を受け取るデバイスのみ表示されます。',
+  otherDevicesHelp: '紛失したデバイスや心当たりのないデバイスはログアウトしてください。',
   platforms: { web: 'ウェブブラウザ', apns: 'Appleデバイス', fcm: 'Androidデバイス', none: 'デバイス' },
-  registered: (when) => `登録：${when}`,
+  lastUsed: (when) => `最終使用：${when}`,
   logOutDeviceAsk: 'このデバイスをログアウトしますか？',
   logOutEverywhereAsk: 'このデバイスを含むすべてのデバイスからログアウトしますか？',
   logOutLoses:

@@ -810,9 +810,9 @@ export default {
   noBlocked: 'Você não bloqueou ninguém.',
   thisDevice: 'Este dispositivo',
   otherDevices: 'Outros dispositivos',
-  otherDevicesHelp: 'Só aparecem os dispositivos que recebem notificações push.',
+  otherDevicesHelp: 'Desconecte qualquer dispositivo que você tenha perdido ou não reconheça.',
   platforms: { web: 'Navegador', apns: 'Dispositivo Apple', fcm: 'Dispositivo Android', none: 'Dispositivo' },
-  registered: (when) => `Registrado: ${when}`,
+  lastUsed: (when) => `Último uso: ${when}`,
   logOutDeviceAsk: 'Desconectar este dispositivo?',
   logOutEverywhereAsk: 'Sair de todos os dispositivos, incluindo este?',
   logOutLoses:
