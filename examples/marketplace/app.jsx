@@ -13,6 +13,7 @@ async function api(name, fields = {}) {
   const response = await fetch(`/api/${name}?${new URLSearchParams({ user })}`, {
     method: 'POST',
     body: JSON.stringify(fields),
+    signal: name === 'token' ? AbortSignal.timeout(10000) : undefined,
   });
   if (!response.ok) throw new Error(await response.text());
   return response.json();

@@ -120,6 +120,13 @@ test('the samples for authentication sign a token and connect with it', async (t
   assert.equal(client.connection.server.name, 'Ann');
 });
 
+test("the guides' token requests can be aborted, because hung ones use up the connections", () => {
+  for (const page of ['guides/authentication', 'clients/elements', 'clients/react', 'clients/phone-screens']) {
+    const text = readFileSync(new URL(`../../docs/${page}.md`, import.meta.url), 'utf8');
+    assert.match(/fetch\('\S*chat-token'.*/.exec(text)[0], /signal: /, page);
+  }
+});
+
 test('the sample for the backend API sends for a user, and the webhook prints the message', async () => {
   const chat = await runSample('backend-api', { process: { env: { KEY: key } } }, 'chat');
   assert.deepEqual(await bodies(chat), ['Your bread is ready.']);

@@ -1,6 +1,6 @@
 // Compile-time check that the implementation matches index.d.ts. types.test.mjs runs it.
 import type { BaseClient } from '../../web/client/client.js';
-import type { Client, Events, Message, NewMessage } from '../../web/client/index.js';
+import type { Client, Events, Message, NewMessage, Options } from '../../web/client/index.js';
 
 export const asDeclared = (client: BaseClient): Client => client;
 
@@ -19,6 +19,12 @@ export async function use(client: Client) {
   off();
   return isLate;
 }
+
+export const tokenCallbacks = (getIdToken: (force?: boolean) => Promise<string>): Options['token'][] => [
+  getIdToken,
+  () => getIdToken(),
+  (reason) => getIdToken(reason?.rejected),
+];
 
 export function sendNeedsRecipient<T extends NewMessage>(client: Client, draft: NewMessage, own: T, chat?: string) {
   // @ts-expect-error a message needs `chat` or `to`

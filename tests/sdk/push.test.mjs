@@ -120,6 +120,16 @@ async function fetchReturnsUnread(t, command) {
   await expect();
 }
 
+async function handlerReplacesRejectedToken(t, command) {
+  const phone = await Phone.start(t, command, current);
+  const { chat } = await phone.request('send', { to: phone.user, body: 'question' }, newId());
+  await phone.app.shows({ chats: [{ chat }] });
+  const forged = current.token(phone.user).replace(/[^.]*$/, 'A'.repeat(43));
+  await phone.launch(forged, phone.port, { PARLEY_FRESH_TOKEN: current.token(phone.user) });
+  const { messages } = await phone.app.call('push_fetch', { payload: { chat_id: chat } });
+  assert.equal(messages[0].body, 'question');
+}
+
 async function logoutNeedsNoToken(t, command) {
   const phone = await Phone.start(t, command, current);
   await phone.register();
@@ -227,6 +237,7 @@ const TESTS = {
   'replies to a notification from flight mode survive a kill, and later messages stay unread': repliesArriveAfterAKill,
   'a handler reads and replies once, and a refused reply stays in pending': handlerActsOnline,
   'a notification fetches only the unread messages': fetchReturnsUnread,
+  'a handler replaces a rejected token': handlerReplacesRejectedToken,
   'a logout after an offline start is done only when the registration is removed': logoutNeedsNoToken,
   'the next client finishes a logout without logging in': nextClientFinishesLogout,
   "an unfinished logout never gets a token that is meant for another server's address": tokenStaysWithItsServer,

@@ -123,6 +123,25 @@ test('a failing token function is retried, and it and an unknown chat are report
   assert.deepEqual(await run(() => [errors.length, errors[0].message]), [2, 'backend is down']);
 });
 
+test('the token function gets an argument only after a rejection, also of a token that names no user', async () => {
+  await run(() => {
+    const [header, , signature] = tokens.abe.split('.');
+    const cached = { a: tokens.bea.replace(/[^.]*$/, signature), b: `${header}.${btoa('{"uid":"abe"}')}.${signature}` };
+    const fresh = { a: tokens.bea, b: tokens.abe };
+    window.calls = { a: [], b: [] };
+    for (const id of ['a', 'b']) {
+      const fetchToken = (...args) => {
+        calls[id].push(args);
+        return args.length > 0 ? fresh[id] : cached[id];
+      };
+      add(id, { token: fetchToken, peer: 'cyd' });
+    }
+  });
+  await until('both are online', () => run(() => [a, b].every(({ client }) => client?.connection.state === 'online')));
+  const expected = [[], [{ rejected: true }]];
+  assert.deepEqual(await run(() => calls), { a: expected, b: expected });
+});
+
 test('a token function that hangs shows a spinner, and is reported and called again', async () => {
   await run(() => {
     const { setTimeout } = window;

@@ -140,7 +140,7 @@ async function converse({ page, problems, left, right }) {
   assert.deepEqual(await findings(page), []);
 }
 
-test('the five lines of the guide give a chat, within the size limit', async (t) => {
+test('the six lines of the guide give a chat, within the size limit', async (t) => {
   files.set('/chat-token', token('ann', 'Ann'));
   const { page, problems, scripts } = await visit(t, fromGuide('html'), '');
   await say(page, 'Hello');

@@ -109,8 +109,10 @@ export class ConnectionDriver {
     const timeout = new Promise(
       (_, fail) => (timer = clock.set(() => fail(new Error('the token callback timed out')), TOKEN_TIMEOUT_MS)),
     );
+    // An identity provider's function may take any argument as the order to bypass its cache.
+    const call = () => (this.session.isTokenRejected ? token({ rejected: true }) : token());
     try {
-      const given = await Promise.race([Promise.resolve().then(token), timeout]);
+      const given = await Promise.race([Promise.resolve().then(call), timeout]);
       if (typeof given !== 'string' || !given) throw new Error('the token callback must return a non-empty string');
       this.update((session, now) => session.tokenGiven(given, now));
     } catch (error) {

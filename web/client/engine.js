@@ -183,7 +183,7 @@ export class Engine {
       this.#observers.push(this.context.threads);
     }
     const session = new Session({ ...this.#options, device, wall: clock.wall, attempt, cursor, tenant: this.#tenant });
-    const token = () => this.#tenant.fetchToken();
+    const token = this.#tenant.fetchToken.bind(this.#tenant);
     this.#driver = new ConnectionDriver(session, { ...this.#options, token, act: (action) => this.#act(action) });
     this.#updateSession((session, now) => session.connect(now));
     if (idle) this.#messages.index.start(idle, clock);

@@ -46,6 +46,14 @@ export * from './protocol.js';
 // biome-ignore lint/suspicious/noExplicitAny: its shape depends on the key or request type, and callers need no casts
 type Json = any;
 
+/**
+ * Returns a JWT. After the server has rejected a token, it gets `{ rejected: true }` until it has returned another one,
+ * and must not use a cache. Otherwise it gets no argument. The second form admits a function with another optional
+ * parameter, such as an identity provider's.
+ */
+export type TokenCallback =
+  ((reason?: { rejected?: boolean }) => string | Promise<string>) | (() => string | Promise<string>);
+
 export interface Options {
   /** The server URL, such as `wss://chat.example/v1/ws`. */
   url: string;
@@ -57,7 +65,7 @@ export interface Options {
    */
   tenant?: string;
   /** Returns a token from your backend. Called whenever a new token is needed, and retried after a rejection. */
-  token: () => string | Promise<string>;
+  token: TokenCallback;
   /**
    * In Node, the file that stores messages, the cursor and the outbox. Without it, they stay in memory. A file belongs
    * to one user and to one process at a time: `connect()` waits up to 10 s for another process to exit, then rejects.

@@ -278,7 +278,8 @@ export type Callback = () => void;
 export type Release = () => Promise<void>;
 /** Converts a field name or a text between its wire form and its JavaScript form. */
 export type Convert = (text: string) => string;
-export type GetToken = () => string | Promise<string>;
+export type TokenArguments = [reason?: { rejected?: boolean }];
+export type GetToken = (...args: TokenArguments) => string | Promise<string>;
 export type Act = (action: Action) => void;
 /** A function to run on the session. `now` is the monotonic time in ms. */
 export type SessionUpdate = (session: Session, now: number) => void;

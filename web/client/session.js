@@ -66,6 +66,7 @@ export class Session {
   #background;
   #tenant;
   #token = '';
+  isTokenRejected = false; // the server has rejected a token since the last one was given
   #tokenExpiresAt = Infinity; // token expiry time, on the server's clock
   #skewMs = 0; // the server's time minus this device's time
   #refreshAt = Infinity; // when to refresh the token while online
@@ -292,6 +293,7 @@ export class Session {
   /** @param {string} token @param {number} now */
   tokenGiven(token, now) {
     this.#token = token;
+    this.isTokenRejected = false;
     this.#tokenExpiresAt = expiryOf(token);
     if (this.#phase === 'token') return this.#open(now);
     if (!this.online) return;
@@ -355,6 +357,7 @@ export class Session {
     if (kind === 40)
       return this.disconnect(error ?? { name: 'closed', message: `connection closed with code ${code}`, code });
     if (kind === 43) this.#token = '';
+    if (kind === 43 && error?.name !== 'banned') this.isTokenRejected = true;
     if (code === 1009) this.#requests.failLargest();
     this.#retry(now, error, kind === 42);
   }
@@ -406,6 +409,7 @@ export class Session {
       case 'presence':
         this.#actions.push({ do: 'hint', frame });
     }
+    if (frame.retry === 'reauth') this.isTokenRejected = true;
     if (frame.name === 'hello_first' && !this.online) return; // `hello` has failed; the next connection retries
     if (frame.type === 'error' && !this.#requests.has(frame.id ?? 0)) return this.#sessionError(frame, now);
     if (frame.loggedOut) this.#sessionError(frame, now); // the server closes the connection after this response

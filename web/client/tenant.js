@@ -52,7 +52,10 @@ export async function peekToken(getToken, take) {
   let timer;
   await new Promise((done) => {
     timer = setTimeout(done, PEEK_MS);
-    Promise.resolve().then(getToken).then(take).then(done, done);
+    Promise.resolve()
+      .then(() => getToken())
+      .then(take)
+      .then(done, done);
   });
   clearTimeout(timer);
 }
@@ -144,12 +147,15 @@ export class Tenant {
     return iss === this.#row.issuer || (!iss && expected === 'default');
   }
 
-  /** Calls the application's token callback. Ends the session and throws if the claim names another tenant. */
-  async fetchToken() {
+  /**
+   * Calls the application's token callback. Ends the session and throws if the claim names another tenant.
+   * @param {import('./internal.js').TokenArguments} args
+   */
+  async fetchToken(...args) {
     const { token: getToken, clock } = this.#context;
     let token;
     try {
-      token = await getToken();
+      token = await getToken(...args);
     } finally {
       if (!token) this.#isFirstToken = false;
     }

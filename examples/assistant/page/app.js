@@ -12,7 +12,8 @@ const create = (tag, properties) => Object.assign(document.createElement(tag), p
 
 async function api(name, fields = {}) {
   const url = `/api/${name}?${new URLSearchParams({ user })}`;
-  const response = await fetch(url, { method: 'POST', body: JSON.stringify(fields) }).catch(() => undefined);
+  const signal = name === 'token' ? AbortSignal.timeout(10000) : undefined;
+  const response = await fetch(url, { method: 'POST', body: JSON.stringify(fields), signal }).catch(() => undefined);
   const problem = response?.ok ? '' : (await response?.text()) || 'The assistant is unreachable. Try again.';
   byId('problem').textContent = problem;
   if (problem) throw new Error(problem);

@@ -20,7 +20,8 @@ const showProblem = (text = '') => byId('problem').replaceChildren(text);
 
 /** @param {string} name */
 async function ask(name, query = {}) {
-  const response = await fetch(routeOf(name, query), { method: 'POST' });
+  const signal = name === 'token' ? AbortSignal.timeout(10000) : undefined;
+  const response = await fetch(routeOf(name, query), { method: 'POST', signal });
   if (response.status === 409) throw new Error('Another agent has just changed this conversation.');
   if (!response.ok) throw new Error(await response.text());
   return response.json();

@@ -72,10 +72,10 @@ export class Simulation {
     this.#now = now_ms;
     this.#suspendedMs = this.#wakeups = 0;
     Math.random = () => random;
-    const token = () =>
+    const token = (...args) =>
       new Promise((resolve, reject) => {
         this.#token = { resolve, reject };
-        this.#effects.push({ is: 'token' });
+        this.#effects.push({ is: 'token', rejected: args.length > 0 }); // some providers take any argument for that
       });
     const platform = {
       newId: randomUUID,

@@ -220,6 +220,13 @@ export class Steps {
 
   // ---- expectations ----
 
+  /** @param {boolean[]} expected @param {Json} options */
+  async token_calls(expected, { within_ms = RECONNECT_MS }) {
+    const { tokenCalls } = this.#world;
+    await this.#world.advance(within_ms, () => tokenCalls.length >= expected.length);
+    assert.deepEqual(tokenCalls.splice(0), expected);
+  }
+
   /** @param {Json} pattern @param {Json} options */
   async library_got(pattern, { within_ms = SETTLE_MS }) {
     const { inputs } = this.#world.library;

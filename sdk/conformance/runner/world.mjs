@@ -53,6 +53,8 @@ export class World {
   needs = [];
   /** @type {Json[]} The `put` and `abort` effects that no step has matched yet. */
   transfers = [];
+  /** @type {boolean[]} The `rejected` of each effect `token` that no step has checked yet. */
+  tokenCalls = [];
   /** @type {string | undefined} The error with which the last client has failed to open its storage. */
   startError;
   written = 0; // the total size of all storage writes
@@ -140,6 +142,7 @@ export class World {
   #apply(effect) {
     this.#checkCanary(effect);
     if (effect.is === 'crypto' || effect.is === 'crypto_close') return this.library.take(effect);
+    if (effect.is === 'token') this.tokenCalls.push(Boolean(effect.rejected));
     if (effect.is === 'token') return this.settings.unanswered.includes('token') ? [] : [this.#tokenCommand()];
     if (effect.is === 'send') return this.#takeMessage(effect.text);
     if (effect.is === 'http' || effect.is === 'http_abort') return this.fileServer.take(effect, this.now);

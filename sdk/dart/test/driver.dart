@@ -28,8 +28,9 @@ Future<void> run(List<String> arguments, [CryptoLibrary? library]) async {
       directory: directory,
       threads: (Platform.environment['PARLEY_THREADS'] ?? '') != '',
     );
+    final fresh = Platform.environment['PARLEY_FRESH_TOKEN'] ?? token;
     final app = App(client, (effect) => print(jsonEncode([effect])))
-      ..handler = ParleyBackground(directory, () => token, previews: previews)
+      ..handler = ParleyBackground(directory, () => token, previews: previews, freshToken: () => fresh)
       ..hasKeyFile = () => ParleyClient.hasKeyFile(SqliteStorage(path));
     await commands.forEach(app.execute);
     return client.close();

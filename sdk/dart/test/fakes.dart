@@ -65,16 +65,19 @@ class World implements ParleyClock, ParleySocket {
     fileCacheBytes: fileCacheBytes,
     inBackground: inBackground,
     random: () => random,
-    token: () {
-      effects.add({'is': 'token'});
-      return (token = Completer()).future;
-    },
+    token: () => _fetchToken(rejected: false),
+    freshToken: () => _fetchToken(rejected: true),
     transport: (_, listener) {
       effects.add({'is': 'open'});
       socket = listener;
       return this;
     },
   );
+
+  Future<String> _fetchToken({required bool rejected}) {
+    effects.add({'is': 'token', 'rejected': rejected});
+    return (token = Completer()).future;
+  }
 
   void Function() _upload(FilePut file, PutListener listener) {
     final text = File(file.path).readAsStringSync();

@@ -8,12 +8,16 @@ import parley.engine.*
 
 private const val HTTP_TIMEOUT_MS = 10_000L
 
-/** Sends a user's requests without a session. It keeps the first token that it gets. [url] ends with a slash. */
+/**
+ * Sends a user's requests without a session. It keeps its first token, unless the server rejects that. [url] ends with
+ * a slash.
+ */
 internal open class HttpApi(
     private val http: OkHttpClient,
     private val url: String,
     private val user: String,
     private val tenant: TenantRecord,
+    private val freshToken: (suspend () -> String)? = null,
     private val token: suspend () -> String,
 ) {
     @Volatile private var bearer: String? = null
@@ -22,13 +26,23 @@ internal open class HttpApi(
 
     suspend fun send(type: String, fields: Json): Json {
         if (bearer == null) bearer = failingAs(ErrorKind.NO_TOKEN, token)
+        var frame = attempt(type, fields)
+        val fresh = freshToken
+        if (fresh != null && frame["retry"] == "reauth") {
+            bearer = failingAs(ErrorKind.NO_TOKEN, fresh)
+            frame = attempt(type, fields)
+        }
+        if (frame["type"] == "error") throw ServerException(ErrorFrame(frame))
+        return frame
+    }
+
+    private suspend fun attempt(type: String, fields: Json): Json {
         if (!tenant.trusts(bearer)) {
             throw tenant.refusalOfToken(bearer)
                 ?: ClientException(ErrorKind.NO_TOKEN, "the client must first confirm the tenant of this token")
         }
         // With `as`, the server rejects the token of another user.
         val (_, frame) = failingAs(ErrorKind.OFFLINE) { http.post("${url}v1/$type", fields + ("as" to user), bearer) }
-        if (frame["type"] == "error") throw ServerException(ErrorFrame(frame))
         return frame
     }
 

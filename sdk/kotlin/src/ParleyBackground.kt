@@ -19,7 +19,8 @@ data class PushContent(val chat: ChatSummary, val messages: List<Message>)
 
 /**
  * Acts on push notifications from any thread or process. It uses neither a session nor the client's storage.
- * `directory` is the one that the app passes to [ParleyClient.start]. [token] is called once per operation.
+ * `directory` is the one that the app passes to [ParleyClient.start]. [token] is called once per operation. If
+ * the server rejects that token, the request is repeated with one from [freshToken].
  */
 class ParleyBackground
 internal constructor(
@@ -29,9 +30,14 @@ internal constructor(
     private val clock: ParleyClock,
     private val io: CoroutineDispatcher,
     private val previews: PreviewOptions?,
+    private val freshToken: (suspend () -> String)? = null,
 ) {
-    constructor(directory: File, token: suspend () -> String, http: OkHttpClient = defaultHttp) :
-        this(directory, token, http, previews = null)
+    constructor(
+        directory: File,
+        token: suspend () -> String,
+        http: OkHttpClient = defaultHttp,
+        freshToken: (suspend () -> String)? = null,
+    ) : this(directory, token, http, ParleyClock(), Dispatchers.IO, null, freshToken)
 
     /** With [previews], [fetch] decrypts. */
     constructor(
@@ -39,7 +45,8 @@ internal constructor(
         token: suspend () -> String,
         http: OkHttpClient = defaultHttp,
         previews: PreviewOptions?,
-    ) : this(directory, token, http, ParleyClock(), Dispatchers.IO, previews)
+        freshToken: (suspend () -> String)? = null,
+    ) : this(directory, token, http, ParleyClock(), Dispatchers.IO, previews, freshToken)
 
     private val spool = Spool(directory)
 
@@ -215,7 +222,7 @@ internal constructor(
     }
 
     private inner class Api(val account: SpoolAccount) :
-        HttpApi(http, account.url, account.user, account.tenant, token) {
+        HttpApi(http, account.url, account.user, account.tenant, freshToken, token) {
         fun hashOf(chat: String) = pushHash(account.device, chat)
     }
 }

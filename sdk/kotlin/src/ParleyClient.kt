@@ -493,7 +493,8 @@ class ParleyClient private constructor(
          * [fileCacheBytes] limits the downloaded and sent files that stay on the device. With [encryption], the client
          * reads and writes end-to-end encrypted chats. With [threads], a chat omits its thread-only replies, which
          * [openThread] shows. With [tenant], the storage of another tenant fails with `wrong_user` here, instead of at
-         * the first token.
+         * the first token. After the server has rejected a token, [freshToken] replaces [token] until it has returned
+         * one. It must not use a cache.
          */
         suspend fun start(
             url: String,
@@ -517,6 +518,7 @@ class ParleyClient private constructor(
             encryption: EncryptionOptions? = null,
             threads: Boolean = false,
             tenant: String? = null,
+            freshToken: (suspend () -> String)? = null,
         ): ParleyClient {
             require(prefetchChats >= 0) { "prefetchChats is $prefetchChats; it must not be negative" }
             require(fileCacheBytes >= 0) { "fileCacheBytes is $fileCacheBytes; it must not be negative" }
@@ -546,7 +548,9 @@ class ParleyClient private constructor(
                 if (inBackground) engine.session.setActivity(UserActivity.INACTIVE)
                 engine.session.connect() // first, so that `connection` never starts as CLOSED
                 val connect = { listener: SocketListener -> transport.open(socketUrl(base), listener) }
-                shell = Shell(engine, rows, files, clock, dispatcher, connect, token, keeper, log, encryption, keyFile)
+                val fresh = freshToken ?: token
+                val fetch: suspend (Boolean) -> String = { isRejected -> if (isRejected) fresh() else token() }
+                shell = Shell(engine, rows, files, clock, dispatcher, connect, fetch, keeper, log, encryption, keyFile)
                 val logouts = Logouts(http, transport, clock)
                 return ParleyClient(base, http, shell, logouts, rows.wasRebuilt).also { it.begin() }
             } catch (error: Exception) {

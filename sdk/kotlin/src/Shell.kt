@@ -37,7 +37,7 @@ internal class Shell(
     val clock: ParleyClock,
     val dispatcher: CoroutineDispatcher,
     private val connect: (SocketListener) -> ParleySocket,
-    private val token: suspend () -> String,
+    private val token: suspend (isRejected: Boolean) -> String,
     val keeper: SpoolKeeper?,
     private val logHook: (String, String) -> Unit,
     encryption: EncryptionOptions?,
@@ -256,7 +256,8 @@ internal class Shell(
     }
 
     private suspend fun fetchToken() {
-        val result = runCatching { token() }
+        val isRejected = read { session.isTokenRejected }
+        val result = runCatching { token(isRejected) }
         update { result.fold(session::tokenGiven, session::tokenFailed) }
     }
 

@@ -41,7 +41,8 @@ fun main(arguments: Array<String>) {
             encryption = live?.options,
             threads = !System.getenv("PARLEY_THREADS").isNullOrEmpty(),
         )
-        val handler = ParleyBackground(shared, { token }, previews = live?.previews)
+        val fresh = System.getenv("PARLEY_FRESH_TOKEN") ?: token
+        val handler = ParleyBackground(shared, { token }, previews = live?.previews, freshToken = { fresh })
         val app = App(client, this, handler, null) { println(encode(listOf(it))) }
         app.storage = SqliteStorage(path)
         commands.forEach(app::execute)

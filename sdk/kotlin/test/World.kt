@@ -53,7 +53,7 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
     suspend fun start(command: Json, storage: ParleyStorage = this.storage) = ParleyClient.start(
         "http://parley.test",
         command.string("user"),
-        ::fetchToken,
+        { fetchToken(rejected = false) },
         storage,
         transport = { _, next -> open(next) },
         dispatcher = dispatcher,
@@ -69,6 +69,7 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         encryption = crypto.optionsFor(command),
         threads = command.bool("threads"),
         tenant = command["tenant"] as String?,
+        freshToken = { fetchToken(rejected = true) },
     )
 
     /** A push handler that is always offline. */
@@ -94,8 +95,8 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         elapsedMs = time
     }
 
-    private suspend fun fetchToken(): String {
-        report("token")
+    private suspend fun fetchToken(rejected: Boolean): String {
+        report("token", "rejected" to rejected)
         token = CompletableDeferred()
         return token.await()
     }

@@ -79,6 +79,29 @@ def no_library(monkeypatch):
 
 
 @pytest.mark.usefixtures("no_library")
+@pytest.mark.parametrize(("first", "sent"), [("valid", ["valid"]), ("revoked", ["revoked", "fresh"])])
+def test_only_a_rejected_token_is_replaced_by_a_fresh_one(tmp_path, first, sent):
+    tokens = []
+
+    def respond(request):
+        tokens.append(request.headers["Authorization"].removeprefix("Bearer "))
+        if tokens[-1] == "revoked":
+            return httpx.Response(401, json={"type": "error", "name": "unauthorized", "retry": "reauth"})
+        return httpx.Response(200, text="\n".join(map(json.dumps, [WELCOME, {"session": "1", "answer": 1}])))
+
+    async def start():
+        options = {"folder": tmp_path, "recovery_key": "A" * 43, "fresh_token": lambda: "fresh"}
+        async with (
+            httpx.AsyncClient(transport=httpx.MockTransport(respond)) as http,
+            EncryptedBot("https://chat.test", "bot", lambda: first, http_client=http, **options),
+        ):
+            pass
+
+    asyncio.run(start())
+    assert tokens == sent
+
+
+@pytest.mark.usefixtures("no_library")
 @pytest.mark.parametrize(
     ("first", "second", "polls"),
     [

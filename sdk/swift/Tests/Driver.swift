@@ -91,6 +91,8 @@ func runLiveDriver(url: String, user: String, token: String, path: String, libra
   app.storage = SQLiteStorage(file(path))
   let previews = crypto.map { PreviewOptions($0) { try String(contentsOf: keysFile, encoding: .utf8) } }
   app.handler = ParleyBackground(directory: directory, previews: previews) { token }
+  let fresh = ProcessInfo.processInfo.environment["PARLEY_FRESH_TOKEN"] ?? token
+  app.handler?.freshToken = { fresh }
   let (commands, input) = AsyncStream.makeStream(of: JSONObject.self)
   Thread.detachNewThread {
     while let line = readLine(), let command = JSONObject(parsing: line) { input.yield(command) }

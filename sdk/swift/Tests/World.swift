@@ -69,13 +69,18 @@ final class World: ParleyClock, ParleySocket {
       self.socket = listener
       return self
     }
+    options.freshToken = { @MainActor in try await self.fetchToken(rejected: true) }
     configure(&options)
     let storage = storage ?? LoggingStorage(world: self)
     return try await .start(url: "http://parley.test", user: user, storage: storage, options: options) { @MainActor in
-      self.effects.append(["is": "token"])
-      self.token = Promise()
-      return try await self.token.value()
+      try await self.fetchToken(rejected: false)
     }
+  }
+
+  private func fetchToken(rejected: Bool) async throws -> String {
+    effects.append(["is": "token", "rejected": .bool(rejected)])
+    token = Promise()
+    return try await token.value()
   }
 
   /// Advances the time, and returns when the client is idle.

@@ -8,6 +8,7 @@ import { run, sleep, tempDir, until } from '../../lib/cluster.mjs';
 export class LiveDriver {
   results = new Map(); // call ID -> its `result` effect
   threads = false; // turns the option on from the next start
+  env = {}; // further variables for the next start
   #command;
   #child;
   #view;
@@ -23,7 +24,7 @@ export class LiveDriver {
 
   start() {
     const [program, ...args] = this.#command;
-    const env = { ...process.env, ...(this.threads && { PARLEY_THREADS: '1' }) };
+    const env = { ...process.env, ...this.env, ...(this.threads && { PARLEY_THREADS: '1' }) };
     this.#child = run(program, args, { env, stdio: ['pipe', 'pipe', 'inherit'] });
     const lines = createInterface({ input: this.#child.stdout });
     lines.on('line', (line) => {

@@ -67,9 +67,10 @@ export class Phone {
   }
 
   /** Kills the app, and starts it on the same storage. */
-  async launch(token = this.server.token(this.user), port = this.port) {
+  async launch(token = this.server.token(this.user), port = this.port, env = {}) {
     await this.app?.kill();
     this.app = new LiveDriver(this.command, { port, token: () => token }, this.user, this.app?.file);
+    this.app.env = env;
     this.app.start();
   }
 

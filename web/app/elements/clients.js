@@ -5,7 +5,7 @@ import { claimsOf, tenantOrIssuerOf } from '../token.js';
 import { userOf } from '../token_user.js';
 import { clientDefaults } from './defaults.js';
 
-/** @typedef {() => Promise<string>} TokenSource */
+/** @typedef {(...args: import('../../client/internal.js').TokenArguments) => Promise<string>} TokenSource */
 /** @typedef {{url: string, hasThreads: boolean}} Server */
 
 /** @type {Map<string, {client: Client, sources: Set<TokenSource>}>} */
@@ -34,7 +34,8 @@ function create({ url, hasThreads }, first) {
     user: userOf(url, first),
     tenant: claimsOf(first).tenant,
     // The elements take turns, because one may have only a fixed token, which has expired.
-    token: () => unused.pop() ?? [...sources][turn++ % sources.size]?.() ?? first,
+    token: (/** @type {Parameters<TokenSource>} */ ...args) =>
+      unused.pop() ?? [...sources][turn++ % sources.size]?.(...args) ?? first,
   });
   return { client, sources };
 }

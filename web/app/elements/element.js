@@ -18,7 +18,7 @@ import { styles } from './styles.js';
 import { isInDoubt, isRefused, storageOf, storagesOf } from './tenant.js';
 
 /** @typedef {import('../../client/index.js').Client} Client */
-/** @typedef {string | (() => string | Promise<string>)} Token */
+/** @typedef {string | import('../../client/index.js').TokenCallback} Token */
 
 /** The attribute `no-NAME` turns a feature off. */
 const FEATURES =
@@ -29,6 +29,7 @@ const RETRY_MS = 1000; // first delay after the token function fails; doubles on
 const RETRY_MAX_MS = 30000;
 const TOKEN_MS = 30000; // the token function's time limit, as in the SDK
 const TEMPORARY = ['offline', 'busy', 'rate_limited', 'unavailable']; // errors after which a fixed token is retried
+const REJECTIONS = ['unauthorized', 'token_expired'];
 
 /** @param {() => string | Promise<string>} fetchToken @returns {Promise<string>} */
 async function inTime(fetchToken) {
@@ -74,6 +75,7 @@ export class ParleyElement extends Base {
   /** @type {Client | string | undefined} The client or the login key that the model was created for. */
   #login;
   #lastToken = '';
+  #isTokenRejected = false; // by the client, or when the element asked the server for the user ID
   #attempt = 0; // a login that is no longer the latest attempt is abandoned
   #retry = 0;
   /** @type {Client | undefined} The client that the element has created or shares. */
@@ -185,8 +187,16 @@ export class ParleyElement extends Base {
   }
 
   async #fetchToken() {
-    const token = typeof this.#token === 'function' ? await inTime(this.#token.bind(this)) : (this.#token ?? '');
-    if (!userOf(this.url, token)) await learnUser(this.url, token);
+    const source = this.#token ?? '';
+    const args = this.#isTokenRejected ? [{ rejected: true }] : [];
+    const token = typeof source === 'function' ? await inTime(() => Reflect.apply(source, this, args)) : source;
+    this.#isTokenRejected = false;
+    try {
+      if (!userOf(this.url, token)) await learnUser(this.url, token);
+    } catch (error) {
+      this.#isTokenRejected = REJECTIONS.includes(Object(error).name);
+      throw error;
+    }
     this.#lastToken = token;
     return token;
   }
@@ -201,8 +211,13 @@ export class ParleyElement extends Base {
     else this.#logIn();
   }
 
-  /** The page's user may have changed, for example in another tab. @param {unknown} login The client's login key. */
-  async #renewToken(login) {
+  /**
+   * The page's user may have changed, for example in another tab.
+   * @param {unknown} login The client's login key.
+   * @param {{rejected?: boolean}} [reason]
+   */
+  async #renewToken(login, reason) {
+    if (reason?.rejected) this.#isTokenRejected = true;
     try {
       const token = await this.#fetchToken();
       if (loginKey(this.#server, token) === login) return token;
@@ -222,7 +237,7 @@ export class ParleyElement extends Base {
       this.#login = login;
       if (this.#client) this.#follow(this.#client);
       else {
-        const { client, release } = borrowClient(this.#server, token, () => this.#renewToken(login));
+        const { client, release } = borrowClient(this.#server, token, (reason) => this.#renewToken(login, reason));
         this.#borrowed = client;
         this.#releases.push(release);
         this.#follow(client);
@@ -362,7 +377,7 @@ export class ParleyElement extends Base {
   report(error) {
     const { name, message = String(error), code } = Object(error);
     const { unavailable } = t.problems;
-    const isAboutToken = ['unauthorized', 'token_expired', 'wrong_user'].includes(name); // only the page can fix that
+    const isAboutToken = [...REJECTIONS, 'wrong_user'].includes(name); // only the page can fix that
     this.#problem = isAboutToken ? unavailable : errorMessage({ name, message, code: Number(code ?? 0) }, unavailable);
     if (message !== this.#logged) console.error(`<${this.localName}>: ${message}`);
     this.#logged = message;

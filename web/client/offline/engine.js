@@ -81,9 +81,10 @@ export function createEngine(options) {
     listed = listedPartOf(pending);
     if (listed !== before) options.emit('chats', []);
   }
-  async function token() {
+  /** @param {import('../internal.js').TokenArguments} args */
+  async function token(...args) {
     try {
-      return await options.token();
+      return await options.token(...args);
     } catch (error) {
       const reason = { name: 'no_token', message: 'the token callback has ended the session', code: 0 };
       if (error instanceof SessionEnded) engine.context.updateSession((session) => session.disconnect(reason));

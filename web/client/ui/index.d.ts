@@ -2,7 +2,7 @@
  * The public API of @parley/client/ui. Importing it defines the elements. See docs/clients/elements.md for an overview.
  * @module @parley/client/ui
  */
-import type { Chat, Client, Message, Metadata } from '../index.js';
+import type { Chat, Client, Message, Metadata, TokenCallback } from '../index.js';
 
 /** The attribute `no-FEATURE` turns a feature off. There is also `no-formulas`. */
 export type Feature =
@@ -24,7 +24,7 @@ export type Feature =
 export type OptionalFeature = 'clear-chat' | 'delete-group' | 'directory' | 'mark-read' | 'polls' | 'profiles';
 
 /** A JWT, or a function that fetches a new one from your backend. */
-export type Token = string | (() => string | Promise<string>);
+export type Token = string | TokenCallback;
 
 /**
  * Returns the content for a message, or nothing. A string is never parsed as HTML. A node stays until a field that the

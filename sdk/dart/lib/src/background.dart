@@ -26,15 +26,23 @@ typedef PushContent = ({ChatSummary chat, List<Message> messages});
 /// Acts on push notifications from any isolate or process. It uses neither a session nor the client's storage.
 final class ParleyBackground {
   /// [directory] is the one that the app passes to `ParleyClient.start`. [token] is called once per operation.
+  /// If the server rejects that token, the request is repeated with one from [freshToken].
   /// With [previews], [fetch] decrypts.
-  ParleyBackground(String directory, FutureOr<String> Function() token, {ParleyClock? clock, PreviewOptions? previews})
-    : _spool = Spool(directory),
-      _token = token,
-      _previews = previews,
-      _clock = clock ?? ParleyClock();
+  ParleyBackground(
+    String directory,
+    FutureOr<String> Function() token, {
+    ParleyClock? clock,
+    PreviewOptions? previews,
+    FutureOr<String> Function()? freshToken,
+  }) : _spool = Spool(directory),
+       _token = token,
+       _freshToken = freshToken,
+       _previews = previews,
+       _clock = clock ?? ParleyClock();
 
   final Spool _spool;
   final FutureOr<String> Function() _token;
+  final FutureOr<String> Function()? _freshToken;
   final ParleyClock _clock;
   final PreviewOptions? _previews;
 
@@ -122,7 +130,7 @@ final class ParleyBackground {
     try {
       final account = _spool.readAccount() ?? (throw const ClientException(ErrorKind.closed, 'no user is logged in'));
       if (account.tenant.refusalOfName(payload['tenant']) case final error?) throw error;
-      return await work(_Api(http, account, account.tenant.adopting(payload['tenant']), _token));
+      return await work(_Api(http, account, account.tenant.adopting(payload['tenant']), _token, _freshToken));
     } on FileSystemException catch (error) {
       throw storageError(error);
     } finally {
@@ -221,8 +229,13 @@ bool _isTemporary(ParleyException error) => error is ServerException
     : error != cannotEncrypt && error != unknownPushChat && error.kind != ErrorKind.wrongUser;
 
 final class _Api extends HttpApi {
-  _Api(HttpClient http, this.account, TenantRecord tenant, FutureOr<String> Function() token)
-    : super(http, account.url, account.user, tenant, token);
+  _Api(
+    HttpClient http,
+    this.account,
+    TenantRecord tenant,
+    FutureOr<String> Function() token,
+    FutureOr<String> Function()? freshToken,
+  ) : super(http, account.url, account.user, tenant, token, freshToken);
 
   final SpoolAccount account;
 

@@ -77,6 +77,8 @@ final class ParleyClient {
   ///
   /// [url] is the server's address, such as `https://chat.example.com`. [token] returns a new JWT for [user], and is
   /// called again before that one expires. The client closes [storage]. [random] is the source of jitter.
+  /// After the server has rejected a token, [freshToken] replaces [token] until it has returned one. It must not use a
+  /// cache.
   ///
   /// [directory] is shared with `ParleyBackground`. With [inBackground], the user is not active until [foreground].
   /// [log] receives diagnostic events. The newest messages of the first [prefetchChats] chats are loaded in advance.
@@ -107,6 +109,7 @@ final class ParleyClient {
     EncryptionOptions? encryption,
     bool threads = false,
     String? tenant,
+    FutureOr<String> Function()? freshToken,
   }) async {
     final base = _baseUrl(url);
     if (min(cacheLimits.chats, cacheLimits.messages) < 1) throw ArgumentError('cacheLimits must be at least 1');
@@ -132,7 +135,8 @@ final class ParleyClient {
       final files = OutboxFiles(folder, base, fileTransport, uploader);
       context.save('format', {'version': formatVersion});
       if (inBackground) engine.session.setActivity(UserActivity.inactive);
-      final shell = Shell(engine, rows, files, clock, (listener) => transport(_socketUrl(base), listener), token, log);
+      ParleySocket connect(SocketListener listener) => transport(_socketUrl(base), listener);
+      final shell = Shell(engine, rows, files, clock, connect, token, freshToken ?? token, log);
       final keeper = directory == null ? null : SpoolKeeper(Spool(directory), shell, base);
       files.keepOnly({...engine.outbox.fileIds, ...engine.files.fileIds});
       final (downloads, logouts) = (Downloads(shell, base, fileTransport), Logouts(stored, transport, clock));

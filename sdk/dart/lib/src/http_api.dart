@@ -10,35 +10,43 @@ import 'models.g.dart';
 
 const _timeout = Duration(seconds: 10);
 
-/// Sends a user's requests without a session. It calls the token callback at most once.
+/// Sends a user's requests without a session. It keeps its first token, unless the server rejects that.
 class HttpApi {
-  HttpApi(this._http, this._server, this._user, this._tenant, this._fetchToken);
+  HttpApi(this._http, this._server, this._user, this._tenant, this._fetchToken, [this._freshToken]);
 
   final HttpClient _http;
   final Uri _server;
   final String _user;
   final TenantRecord _tenant;
   final FutureOr<String> Function() _fetchToken;
+  final FutureOr<String> Function()? _freshToken;
   String? _token;
 
   Future<R> request<R>(Request<R> request) async => request.readResponse(await send(request.type, request.json));
 
   Future<Json> send(String type, Json fields) async {
-    final token = await _checkedToken();
-    final Json frame;
-    try {
-      // With `as`, the server rejects the token of another user.
-      final post = postFrame(_http, _server.resolve('v1/$type'), {...fields, 'as': _user}, token: token);
-      (_, frame) = await post.timeout(_timeout);
-    } catch (error) {
-      throw ClientException(ErrorKind.offline, '$error');
+    var frame = await _post(type, fields, await _checkedToken(_fetchToken));
+    if (_freshToken case final fresh? when frame['retry'] == 'reauth') {
+      _token = null;
+      frame = await _post(type, fields, await _checkedToken(fresh));
     }
     return frame['type'] == 'error' ? throw ServerException(ErrorFrame.fromJson(frame)) : frame;
   }
 
-  Future<String> _checkedToken() async {
+  Future<Json> _post(String type, Json fields, String token) async {
     try {
-      _token ??= await Future.sync(_fetchToken).timeout(_timeout);
+      // With `as`, the server rejects the token of another user.
+      final post = postFrame(_http, _server.resolve('v1/$type'), {...fields, 'as': _user}, token: token);
+      final (_, frame) = await post.timeout(_timeout);
+      return frame;
+    } catch (error) {
+      throw ClientException(ErrorKind.offline, '$error');
+    }
+  }
+
+  Future<String> _checkedToken(FutureOr<String> Function() fetch) async {
+    try {
+      _token ??= await Future.sync(fetch).timeout(_timeout);
     } catch (error) {
       throw ClientException(ErrorKind.noToken, '$error');
     }

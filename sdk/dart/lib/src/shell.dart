@@ -15,7 +15,7 @@ import 'views.dart';
 
 /// Does the engine's I/O. Events that occur during a storage write share the next write.
 final class Shell {
-  Shell(this.engine, this._storage, this.files, this.clock, this._connect, this._token, this._log);
+  Shell(this.engine, this._storage, this.files, this.clock, this._connect, this._token, this._freshToken, this._log);
 
   final Engine engine;
   final ParleyClock clock;
@@ -23,7 +23,7 @@ final class Shell {
   final Rows _storage;
   final void Function(String event, String detail)? _log;
   final ParleySocket Function(SocketListener) _connect;
-  final FutureOr<String> Function() _token;
+  final FutureOr<String> Function() _token, _freshToken;
 
   /// Ends when the shell has stopped.
   final events = StreamController<Model>.broadcast();
@@ -180,7 +180,7 @@ final class Shell {
   void _execute(Action action) {
     switch (action) {
       case FetchToken():
-        Future.sync(_token).then(
+        Future.sync(engine.session.isTokenRejected ? _freshToken : _token).then(
           (token) => run(() => engine.session.tokenGiven(token)),
           onError: (Object error) => run(
             () => error is SessionEnded

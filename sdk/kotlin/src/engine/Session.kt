@@ -74,6 +74,10 @@ internal class Session(
 
     /** Frames have arrived that have not reached [handle]. */
     var isBehind = false
+
+    /** The server has rejected a token since the last one was given. */
+    var isTokenRejected = false
+        private set
     var token: String? = null
         private set
     val era get() = inbox.cursor?.era
@@ -161,6 +165,7 @@ internal class Session(
     fun tokenGiven(next: String) {
         tenant.checkToken(next)?.let { return refuse(it) }
         token = next
+        isTokenRejected = false
         if (phase == Phase.TOKEN) open()
         if (!online) return
         if (!tenant.trusts(next)) return reconnect() // only `welcome` can confirm its tenant
@@ -201,6 +206,7 @@ internal class Session(
         val cause = error ?: ClientException(ErrorKind.CLOSED, "the connection closed with code $code $reason".trim())
         if (code / 100 == 40) return leave(Phase.CLOSED, cause, replaced = code == 4001)
         if (code / 100 == 43) token = null
+        if (code / 100 == 43 && cause.kind != ErrorKind.BANNED) isTokenRejected = true
         if (code == 1009) requests.failLargest()
         retry(cause, atOnce = code / 100 == 42)
     }
@@ -228,6 +234,7 @@ internal class Session(
     fun reconnect() = retry(null)
 
     fun handle(frame: Json) {
+        if (frame["retry"] == "reauth") isTokenRejected = true
         when (frame["type"]) {
             "welcome" -> welcomed(Welcome(frame))
             "resync" -> resync(Resync(frame))

@@ -16,6 +16,10 @@ public struct ParleyOptions: Sendable {
   /// With this, the storage of another tenant fails with `wrong_user` at the start, instead of at the first token.
   public var tenant: String?
 
+  /// After the server has rejected a token, this replaces the token callback until it has returned one. It must not
+  /// use a cache.
+  public var freshToken: TokenProvider?
+
   /// The user is not active until `foreground()` is called.
   public var inBackground: Bool
 

@@ -260,9 +260,11 @@ final class Shell {
   }
 
   private func fetchToken() {
-    Task { [weak self, token] in
+    var provider = token
+    if engine.session.isTokenRejected, let fresh = options.freshToken { provider = fresh }
+    Task { [weak self, provider] in
       do {
-        let text = try await token()
+        let text = try await provider()
         self?.run { $0.session.tokenGiven(text) }
       } catch {
         self?.run { error is SessionEnded ? $0.session.tokenEnded() : $0.session.tokenFailed("\(error)") }

@@ -83,6 +83,9 @@ final class Session {
 
   /// Frames have arrived that have not reached [handle].
   bool isBehind = false;
+
+  /// The server has rejected a token since the last one was given.
+  bool isTokenRejected = false;
   String? get era => _inbox.cursor?.era;
   var _phase = _Phase.closed;
   var _activity = UserActivity.active;
@@ -183,6 +186,7 @@ final class Session {
   void tokenGiven(String token) {
     if (tenant.checkToken(token) case final error?) return _refuse(error);
     _token = token;
+    isTokenRejected = false;
     if (_phase == _Phase.token) _open();
     if (!online) return;
     if (!tenant.trusts(token)) return reconnect(); // only `welcome` can confirm its tenant
@@ -221,6 +225,7 @@ final class Session {
     final error = _error ?? ClientException(ErrorKind.closed, 'the connection closed with code $code $reason'.trim());
     if (code ~/ 100 == 40) return _leave(_Phase.closed, error, wasReplaced: code == 4001);
     if (code ~/ 100 == 43) _token = null;
+    if (code ~/ 100 == 43 && error.kind != ErrorKind.banned) isTokenRejected = true;
     if (code == 1009) requests.failLargest();
     _retry(error, atOnce: code ~/ 100 == 42);
   }
@@ -267,6 +272,7 @@ final class Session {
         if (!requests.respond(frame)) _checkHead(Pong.fromJson(frame).inboxHead);
       case 'error':
         final error = ErrorFrame.fromJson(frame);
+        if (error.retry == Retry.reauth) isTokenRejected = true;
         if (!requests.respond(frame) || error.loggedOut) _sessionError(error);
       default:
         if (!requests.respond(frame)) onEvent(frame);

@@ -48,7 +48,8 @@ class EncryptedBot:
     Args:
         url: The server, as for Backend.
         user: The bot's user ID.
-        token: That user's token, or a function that returns one. It runs in a thread, again after each expiry.
+        token: That user's token, or a function that returns one. It runs in a thread, again after each rejection.
+        fresh_token: Replaces `token` after the server has rejected a token, also an expired one. It must not cache.
         folder: Keeps the device's keys and position, for one tenant. Only one process can use it at a time.
         recovery_key: From `secrets.token_urlsafe(32)`. With it, a device with a new folder keeps the bot's identity.
         device: Needed only if the token has the claim `device`, which it must equal.
@@ -66,6 +67,7 @@ class EncryptedBot:
         *,
         folder: str | os.PathLike[str],
         recovery_key: str,
+        fresh_token: Callable[[], str] | None = None,
         device: str | None = None,
         keep_sessions: bool = False,
         on_event: Callable[[str, dict[str, Any]], object] = _warn_about,
@@ -82,7 +84,7 @@ class EncryptedBot:
         self._on_event = on_event
         self._native = load(library)
         self._connections = AsyncConnections(http_client)
-        self._io = io = UserIO(self._connections, token)  # it replaces the key of the transports
+        self._io = io = UserIO(self._connections, token, fresh_token)  # it replaces the key of the transports
         self._retrying = Transport(io, url, "token", True, retry_for, timeout)
         self._once = Transport(io, url, "token", True, 0, timeout)
         self._polling = Transport(io, url, "token", True, 0, timeout + POLL_S)

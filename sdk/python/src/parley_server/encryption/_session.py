@@ -26,9 +26,12 @@ class UserIO(AsyncIO):
 
     tenant: Tenant  # set when the bot opens its folder
 
-    def __init__(self, connections: AsyncConnections, token: str | Callable[[], str]) -> None:
+    def __init__(
+        self, connections: AsyncConnections, token: str | Callable[[], str], fresh_token: Callable[[], str] | None
+    ) -> None:
         super().__init__(connections)
         self._fetch = token if callable(token) else lambda: token
+        self._fetch_fresh = fresh_token or self._fetch
         self._token = ""
         self._poll_token = ""
 
@@ -44,6 +47,7 @@ class UserIO(AsyncIO):
         if response.status_code != 401:
             return response
         self._token = ""
+        self._fetch = self._fetch_fresh  # only a rejection causes another fetch
         return await self._post(url, options)
 
     async def _post(self, url: str, options: Fields) -> httpx.Response:

@@ -51,6 +51,9 @@ final class Session {
   private(set) var welcome: Welcome?
   private(set) var live = false
 
+  /// The server has rejected a token since the last one was given.
+  private(set) var isTokenRejected = false
+
   /// The number of the last `hello`.
   private(set) var attempt: Int
   var era: String? { inbox.cursor?.era }
@@ -169,6 +172,7 @@ final class Session {
   func tokenGiven(_ next: String) {
     if let error = tenant.check(token: next) { return refuse(error) }
     token = next
+    isTokenRejected = false
     if phase == .token { open() }
     guard online else { return }
     guard tenant.trusts(next) else { return reconnect() }  // only `welcome` can confirm its tenant
@@ -216,6 +220,7 @@ final class Session {
     let isReplaced = code == 4001 || cause.kind == .replaced
     if code / 100 == 40 || isReplaced { return leave(to: .closed, cause, wasReplaced: isReplaced) }
     if code / 100 == 43 || cause.frame?.retry == .reauth { token = nil }
+    if code / 100 == 43, cause.kind != .banned { isTokenRejected = true }
     if code == 1009 { requests.failLargest() }
     retry(cause, atOnce: code / 100 == 42)
   }
@@ -259,6 +264,7 @@ final class Session {
       if !requests.respond(frame) { checkHead(Pong(json: frame).inboxHead) }
     case "error":
       let failure = ErrorFrame(json: frame)
+      if failure.retry == .reauth { isTokenRejected = true }
       if !requests.respond(frame) || failure.loggedOut { noteError(failure) }
     default:
       if !requests.respond(frame) { delegate.handle(frame) }

@@ -7,11 +7,13 @@ private let chatsPerPage = 20  // the chat of a notification is usually among th
 final class HandlerAPI: Sendable {
   let account: Spool.Account
   private let provider: TokenProvider
+  private let fresh: TokenProvider?
   private let token = Locked<String?>(nil)
 
-  init(_ account: Spool.Account, _ provider: @escaping TokenProvider) {
+  init(_ account: Spool.Account, _ provider: @escaping TokenProvider, fresh: TokenProvider? = nil) {
     self.account = account
     self.provider = provider
+    self.fresh = fresh
   }
 
   func find(_ payload: PushPayload) async throws -> ChatSummary? {
@@ -32,10 +34,20 @@ final class HandlerAPI: Sendable {
   }
 
   func post(_ frame: JSONObject) async throws -> JSONObject {
+    do {
+      return try await attempt(frame, bearer: bearer(from: provider))
+    } catch let error as ParleyError {
+      guard error.frame?.retry == .reauth, let fresh else { throw error }
+      token.withLock { $0 = nil }
+      return try await attempt(frame, bearer: bearer(from: fresh))
+    }
+  }
+
+  private func attempt(_ frame: JSONObject, bearer: String) async throws -> JSONObject {
     // With `as`, the server rejects the token of another user.
     let (status, result) = try await HTTPCall.post(
       frame.patched(["type": nil, "as": account.user]), to: account.address.resolve("v1/\(frame.type)"),
-      headers: ["Authorization": "Bearer \(bearer())"], timeout: timeout)
+      headers: ["Authorization": "Bearer \(bearer)"], timeout: timeout)
     if result.type == "error" { throw ParleyError(ErrorFrame(json: result)) }
     // A proxy's error can be JSON too, and must not count as a success.
     guard status == 200, !result.type.isEmpty else {
@@ -44,10 +56,10 @@ final class HandlerAPI: Sendable {
     return result
   }
 
-  private func bearer() async throws -> String {
+  private func bearer(from source: @escaping TokenProvider) async throws -> String {
     do {
       if token.withLock({ $0 }) == nil {
-        let next = try await withTimeout(timeout) { [provider] in try await provider() }
+        let next = try await withTimeout(timeout) { try await source() }
         token.withLock { $0 = next }
       }
     } catch {

@@ -16,6 +16,9 @@ public struct PushContent: Sendable {
 
 /// Acts on push notifications from the app or from an extension. It uses neither a session nor the client's storage.
 public struct ParleyBackground: Sendable {
+  /// If the server rejects a token, the request is repeated with one from this callback. It must not use a cache.
+  public var freshToken: TokenProvider?
+
   package var wallMs: @Sendable () -> Int = { Int(Date().timeIntervalSince1970 * 1000) }
   private let spool: Spool
   private let previews: PreviewOptions?
@@ -147,7 +150,7 @@ public struct ParleyBackground: Sendable {
       guard var account = try spool.readAccount() else { throw ParleyError(.closed, "no user is logged in") }
       if let error = account.tenant.refusal(ofName: payload?.json.tenant) { throw error }
       account.tenant = account.tenant.adopting(payload?.json.tenant)
-      return try await work(HandlerAPI(account, token))
+      return try await work(HandlerAPI(account, token, fresh: freshToken))
     } catch  where !(error is CancellationError) {
       throw ParleyError.storage(error)
     }
