@@ -257,6 +257,38 @@ test('a password change keeps the unsaved recovery key, and offers it first if t
   assert.equal(await recoveryKey(), key);
 });
 
+test('a logout warns of the unsaved recovery key until it is saved, also if the library cannot load', async (t) => {
+  const device = await Device.open(t, { encrypted: true });
+  const { page, context } = device;
+  async function askToLogOut() {
+    await page.click('#my-menu');
+    await pick(page, 'Log out');
+  }
+  await page.getByRole('button', { name: 'Show key' }).click();
+  const key = await page.locator('#popup .key').textContent();
+
+  device.isOffline = true;
+  await context.route(/\.wasm/, (route) => route.abort());
+  await context.route(/app\/ui-/, (route) => route.abort());
+  await page.goto('about:blank');
+  const [question] = await Promise.all([
+    page.waitForEvent('dialog').then((dialog) => dialog.dismiss().then(() => dialog.message())),
+    page.goto(`${base}/#token=${token('somebody-else')}`),
+  ]);
+  assert.match(question, /You haven’t saved your recovery key/);
+  await askToLogOut();
+  await page.getByRole('menuitem', { name: 'Log out anyway' }).waitFor();
+
+  await context.unroute(/app\/ui-/);
+  await page.reload();
+  await askToLogOut();
+  await pick(page, 'Show key');
+  assert.equal(await page.locator('#popup .key').textContent(), key);
+  await page.getByRole('button', { name: 'I’ve saved it' }).click();
+  await askToLogOut();
+  await page.locator('#login-form').waitFor();
+});
+
 test('the token of an earlier logout does not erase the data of a later login', async (t) => {
   const device = await Device.open(t);
   const { user } = device;

@@ -6,6 +6,7 @@ import { Client } from '../client/browser.js';
 import { threads } from '../client/threads/index.js';
 import { request } from './accounts.js';
 import { Drafts } from './drafts.js';
+import { hasUnsavedKey } from './encryption/unsaved_key.js';
 import { countFirstMessages, eraseFirstMessages } from './first_messages.js';
 import {
   adoptStorage,
@@ -106,6 +107,8 @@ const recencyOf = (/** @type {Login | null} */ login) => (login && !isExpired(lo
 // if it still has the same token, because another tab may have stored a newer one.
 let used = '';
 
+const encryptionOption = () => (isSecureContext ? encryption({ lazy: true }) : undefined);
+
 /** @param {Login} login */
 const clientOf = (login) =>
   new Client({
@@ -115,29 +118,35 @@ const clientOf = (login) =>
     token: () => (used = (loginOf(login) ?? login).token),
     name: 'page',
     threads,
-    encryption: isSecureContext ? encryption({ lazy: true }) : undefined,
+    encryption: encryptionOption(),
   });
 
 // ---- login links ----
 
 /**
- * Counts the user's unsent messages that are stored in this browser. The temporary Client that reads them never gets a
- * token, so it cannot connect and send them.
+ * Says what a logout would lose: unsent messages, and an unsaved recovery key. The temporary Client that reads them
+ * never gets a token, so it cannot connect and send them.
  * @param {Login} login
  */
-async function countUnsentOf(login) {
+async function describeLosses(login) {
   const tenant = storageOf(login) || undefined;
-  const client = new Client({ url, user: login.user, tenant, token: () => new Promise(() => {}) });
+  const client = new Client({
+    url,
+    user: login.user,
+    tenant,
+    token: () => new Promise(() => {}),
+    encryption: encryptionOption(),
+  });
   await client.connect();
   const unsent = countSends(client.pending) + countFirstMessages(ownerOf(login));
+  const isUnsaved = await hasUnsavedKey(client, ownerOf(login));
   await client.close();
-  return unsent;
+  return [unsent > 0 && unsentText(unsent), isUnsaved && t.keyUnsaved].filter(Boolean).join(' ');
 }
 
 /** @param {Login} login @param {string} to */
 async function confirmLogout(login, to) {
-  const unsent = await countUnsentOf(login).catch(() => 0);
-  return confirm(t.insteadOf(login.user, unsent > 0 ? unsentText(unsent) : '', to));
+  return confirm(t.insteadOf(login.user, await describeLosses(login).catch(() => ''), to));
 }
 
 /**

@@ -168,6 +168,10 @@ export class EncryptionMethods {
   recoveryKey() {
     return this.#call('recoveryKey');
   }
+  // Not public, but the web app calls it before a logout.
+  storedKey() {
+    return this.#call('storedKey');
+  }
   /** @param {string} key */
   unlock(key) {
     return this.#call('unlock', key);

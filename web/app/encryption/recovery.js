@@ -6,6 +6,7 @@ import { browserStorage } from '../storage.js';
 import { showToast } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { button, keyText, openForm } from './dialog.js';
+import { savedKeyName, storedKeyOf } from './unsaved_key.js';
 
 /** @param {string} name @param {string} text */
 function download(name, text) {
@@ -21,13 +22,13 @@ export class Recovery {
   identity = '';
   #model;
   #keys;
-  #savedName; // in localStorage: the identity whose recovery key the user has saved
+  #savedName;
 
   /** @param {import('../view_model.js').Model} model */
   constructor(model) {
     this.#model = model;
     this.#keys = model.client.encryption;
-    this.#savedName = `recovery ${model.owner}`;
+    this.#savedName = savedKeyName(model.owner);
     const refresh = () => model.keepLoading('recovery', () => this.refresh());
     model.listen('encryption', refresh);
     model.listen('connection', ({ live }) => live && refresh());
@@ -73,7 +74,7 @@ export class Recovery {
 
   async show() {
     await this.refresh(); // another tab may have replaced the key
-    const { key, identity } = this;
+    const { key, identity } = (await storedKeyOf(this.#model.client)) ?? this; // the library may not be ready
     if (!key && this.#isUnreadable) showToast(this.#model, t.storageFailed);
     if (!key) return;
     const content = html`${keyText(key)}<div>${button(this.#model, t.copyKey, () => copy(this.#model, key))}

@@ -1,4 +1,6 @@
 // Settings > Account, for users who logged in with a password: changing it, and deleting the account.
+import { withEncryption } from '../encryption/start.js';
+import { mustSaveKey } from '../encryption/unsaved_key.js';
 import { PASSWORD_MIN } from '../form.js';
 import { errorMessage } from '../../client/view/format.js';
 import { html } from '../lit.js';
@@ -8,7 +10,7 @@ import { openMenu } from '../popup.js';
 import { openPasswordPrompt } from '../popup_views.js';
 import { tabStorage } from '../storage.js';
 import { t } from '../../client/view/texts.js';
-import { action, caption, report } from './controls.js';
+import { action, caption } from './controls.js';
 import { NEW_PASSWORD } from './start.js';
 
 const WRONG = /** @type {Record<string, string>} */ ({ denied: t.wrongPassword, rate_limited: t.tooManyTries });
@@ -43,12 +45,11 @@ const askNewPassword = (at) =>
  * then forgets the recovery key.
  * @param {Element} at
  */
-function startPasswordChange(at) {
-  const recovery = model.encryption.value?.recovery;
+async function startPasswordChange(at) {
   const keepsKeys = model.client.connection.server?.features?.includes('devices');
-  if (keepsKeys || !recovery?.isUnsaved) return askNewPassword(at);
+  if (keepsKeys || !(await mustSaveKey(model))) return askNewPassword(at);
   openMenu(model, { at, title: t.keyUnsaved }, [
-    { label: t.showKey, run: () => report(model, recovery.show()) },
+    { label: t.showKey, run: () => withEncryption(model, (ui) => ui.recovery.show()) },
     { label: t.changePassword, run: () => askNewPassword(at), isDanger: true },
   ]);
 }

@@ -1,5 +1,7 @@
 // The sidebar header, with the button that opens the settings and a short menu: status, contacts and logout.
 import { connectionState } from '../connection.js';
+import { withEncryption } from '../encryption/start.js';
+import { mustSaveKey } from '../encryption/unsaved_key.js';
 import { countUnsent } from '../media/files.js';
 import { unsentText, formatMoment } from '../../client/view/format.js';
 import { icon } from '../icons.js';
@@ -95,17 +97,17 @@ function openContacts(at) {
  * @param {Element} at
  * @param {Task} how
  */
-export function leave(at, how = logOut) {
+export async function leave(at, how = logOut) {
+  const isUnsaved = await mustSaveKey(model);
   const unsent = countUnsent(model);
   const run = async () => {
     await stopNotifying().catch(() => {});
     await how().catch((error) => showError(model, error));
   };
-  const recovery = model.encryption.value?.recovery;
-  const title = [unsent > 0 && unsentText(unsent), recovery?.isUnsaved && t.keyUnsaved].filter(Boolean).join(' ');
+  const title = [unsent > 0 && unsentText(unsent), isUnsaved && t.keyUnsaved].filter(Boolean).join(' ');
   if (!title) return run();
   openMenu(model, { at, title }, [
-    recovery?.isUnsaved && { label: t.showKey, run: () => recovery.show().catch((error) => showError(model, error)) },
+    isUnsaved && { label: t.showKey, run: () => withEncryption(model, (ui) => ui.recovery.show()) },
     { label: t.logOutAnyway, run, isDanger: true },
   ]);
 }

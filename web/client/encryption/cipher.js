@@ -102,6 +102,8 @@ export class Cipher {
     switch (method) {
       case 'loaded':
         return keyring.loaded();
+      case 'storedKey':
+        return this.#storedKey();
       case 'destination':
         return this.#outgoing.destination(first);
       case 'unlock':
@@ -127,6 +129,15 @@ export class Cipher {
       default:
         return keyring.use((device) => /** @type {any} */ (device)[method](first, second));
     }
+  }
+
+  /** Returns the generated recovery key and its identity, without waiting for the library or a connection. */
+  async #storedKey() {
+    const [state] = await this.#context.rows.get(['e/device']);
+    /** @type {import('./internal.js').Secrets | undefined} */
+    const secrets = state?.secrets;
+    if (!secrets?.generated) return undefined;
+    return { key: secrets.generated, identity: Object.values(JSON.parse(secrets.identity).master_key.keys).join(' ') };
   }
 
   /** @param {import('../index.js').ErrorData} error */
