@@ -116,6 +116,12 @@ test('a logout notices that another client has replaced the registration', async
   assert.deepEqual([await fay.logout(), await registrations('fay')], ['deletePushToken', 1]);
 });
 
+test('endPush() does not report a registration without the secret as removed', async (t) => {
+  const plain = newStorage();
+  await register(await start(t, 'joy', { storage: plain }, PlainClient));
+  assert.equal(await real.client('joy', { storage: plain, ...NO_TOKEN }, Client).endPush(), 'deletePushToken');
+});
+
 test('a registration through request() gets the secret too', async (t) => {
   const storage = newStorage();
   const first = await start(t, 'gus', { storage });

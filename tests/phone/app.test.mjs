@@ -339,3 +339,15 @@ test('another tenant gets neither the notifications nor the opened files of an e
     ['org-2'],
   );
 });
+
+test('a login to another tenant removes the push registration of an expired login', async (t) => {
+  const token = server.token('ned', { tenant: 'org-1' });
+  const registrations = async () => (await server.call(token, 'pushes', {})).frame.devices?.length ?? 0;
+  let phone = await startPhone(t, { app: true });
+  await logIn(phone, server, token);
+  await phone.until('it is registered', async () => (await registrations()) === 1);
+  phone.secrets.set('login', JSON.stringify({ ...savedLogin(phone), stage: 'expired', endReason: 'token_expired' }));
+  phone = await phone.restart();
+  await logIn(phone, server, server.token('oda', { tenant: 'org-2' }));
+  await phone.until('the registration is removed', async () => (await registrations()) === 0);
+});

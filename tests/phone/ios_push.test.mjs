@@ -84,3 +84,56 @@ test('the silent notification removes the others, and sets the badge', async () 
   assert.ok(calls.has('dismissAllNotificationsAsync'));
   assert.deepEqual(calls.get('setBadgeCountAsync'), [2]);
 });
+
+test("a login to another tenant ends the first one's registration, and retries that until it succeeds", async () => {
+  const loginTo = (tenant) => ({ url: 'ws://a', user: tenant, token: `e30.${btoa(JSON.stringify({ tenant }))}.x` });
+  const secrets = new Map([['login', JSON.stringify({ ...loginTo('first'), stage: 'expired' })]]);
+  const [ended, results] = [[], ['pending', 'pending', 'done']];
+  let reportConnection;
+  class Client {
+    constructor({ user }) {
+      this.user = user;
+    }
+    on(event, listener) {
+      if (event === 'connection') reportConnection = listener;
+    }
+    async connect() {}
+    async endPush() {
+      ended.push(this.user);
+      return results.shift();
+    }
+  }
+  const idle = (...names) => Object.fromEntries(names.map((name) => [name, async () => {}]));
+  const modules = {
+    '@parley/client/react-native': { Client, sqliteStorage() {} },
+    '@parley/client/react-native/expo': idle('fileStore', 'deleteTemporaryFiles'),
+    '@parley/client/threads': {},
+    '@react-native-community/netinfo': { configure() {} },
+    expo: { isRunningInExpoGo: () => false, requireOptionalNativeModule: () => null },
+    'expo-file-system': { Paths: { cache: { uri: 'file:///cache/' } } },
+    'expo-notifications': idle('unregisterForNotificationsAsync', 'dismissAllNotificationsAsync', 'setBadgeCountAsync'),
+    'expo-secure-store': {
+      getItemAsync: async (key) => secrets.get(key) ?? null,
+      setItemAsync: async (key, value) => secrets.set(key, value),
+    },
+    'expo-sqlite': idle('deleteDatabaseAsync'),
+    'react-native': { Platform: { OS: 'ios' } },
+  };
+  async function launch() {
+    delete globalThis.parleySession;
+    const { session } = await runAlone('session.js', modules);
+    await session.whenSettled();
+    return session;
+  }
+
+  await (await launch()).logIn(loginTo('second'));
+  assert.deepEqual(ended, ['first']);
+  const session = await launch();
+  assert.deepEqual(ended, ['first', 'first']);
+  for (let i = 0; i < 2; i++) {
+    reportConnection({ live: true });
+    await session.whenSettled();
+    assert.deepEqual(ended, ['first', 'first', 'first']);
+  }
+  assert.equal(session.state.client.user, 'second');
+});

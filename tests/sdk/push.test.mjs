@@ -142,6 +142,28 @@ async function logoutNeedsNoToken(t, command) {
   assert.equal(await phone.finishLogout(), 'done');
 }
 
+async function endPushKeepsTheData(t, command) {
+  const phone = await Phone.start(t, command, current);
+  await phone.register();
+  phone.setNetwork('down');
+  phone.app.begin('send', { to: newId(), body: 'kept' });
+  await phone.app.shows({ pending: [{ body: 'kept' }] });
+  await phone.app.close();
+  assert.deepEqual([await phone.endPush(), await phone.devices()], ['pending', [phone.device]]);
+  phone.setNetwork('up');
+  assert.deepEqual([await phone.endPush(), await phone.devices()], ['done', []]);
+  phone.setNetwork('down');
+  assert.equal(await phone.endPush(), 'done');
+
+  phone.setNetwork('up');
+  await phone.launch();
+  await phone.app.shows({ chats: [{ last: { body: 'kept' } }] });
+  await phone.register(); // with the spent secret, this would fail
+  assert.equal(await phone.logOutOffline(), 'pending');
+  phone.setNetwork('up');
+  assert.deepEqual([await phone.endPush(), await phone.devices()], ['done', []]);
+}
+
 async function nextClientFinishesLogout(t, command) {
   const phone = await Phone.start(t, command, current);
   await phone.register();
@@ -251,6 +273,9 @@ for (const [sdk, build] of Object.entries(DRIVERS)) {
     if (sdk !== 'javascript')
       test(`${sdk}: a repaired database keeps its tenant`, async (t) =>
         repairKeepsTenant(t, await (command ??= build())));
+    if (sdk !== 'kotlin')
+      test(`${sdk}: endPush ends the notifications without a token, and the user can return`, async (t) =>
+        endPushKeepsTheData(t, await (command ??= build())));
     for (const [name, run] of Object.entries(TESTS)) {
       test(`${sdk}: ${name}`, async (t) => run(t, await (command ??= build())));
     }

@@ -42,9 +42,13 @@ class Session {
   #listeners = new Set();
   /** @type {Promise<unknown>} */
   #queue = Promise.resolve();
+  #isPushPending = false; // another slot's push registration could not be removed yet
 
   constructor() {
-    this.#enqueue(() => this.#restore());
+    this.#enqueue(async () => {
+      await this.#restore();
+      await this.#endOtherPush();
+    });
   }
 
   /** @param {() => void} listener */
@@ -71,6 +75,7 @@ class Session {
       await saveLogin(login, 'in');
       await saveCurrentSlot(login.slot);
       await this.#open(login);
+      await this.#endOtherPush();
     });
   }
 
@@ -100,9 +105,20 @@ class Session {
     if (old.stage === 'unregistering') return this.#continueLogout(old);
     if (!hasData(old)) return;
     if (old.slot === nextSlot) return this.#erase(old);
-    // The old tenant keeps its slot. Its push registration can end only with the push token.
+    // The old tenant keeps its slot. On Android, a new push token ends its notifications even if its server is down.
     await deletePushToken().catch(console.warn);
     await deleteTraces();
+  }
+
+  /** Ends the notifications of the other slots. An iPhone keeps its push token, and shows whatever is sent to it. */
+  async #endOtherPush() {
+    const current = await readCurrentSlot();
+    this.#isPushPending = false;
+    for (const login of await readLogins()) {
+      if (login.slot === current || login.stage === 'out') continue;
+      const result = await createClient(login).endPush().catch(console.warn);
+      if (!result || result === 'pending') this.#isPushPending = true;
+    }
   }
 
   async #restore() {
@@ -121,7 +137,8 @@ class Session {
   /** @param {Login} login */
   async #open(login) {
     const client = createClient(login);
-    const stop = client.on('connection', ({ error }) => {
+    const stop = client.on('connection', ({ error, live }) => {
+      if (live && this.#isPushPending) this.#enqueue(() => this.#endOtherPush());
       if (error?.name === 'storage') return this.#show({ failure: error }); // another runtime has the database
       if (!error || !TOKEN_ERRORS.includes(error.name)) return;
       stop();

@@ -1,5 +1,5 @@
 // The conformance driver of @parley/client.
-// usage: node driver.mjs [live URL USER TOKEN STORAGE_FILE | finish_logout URL USER STORAGE_FILE]
+// usage: node driver.mjs [live URL USER TOKEN STORAGE_FILE | (finish_logout | end_push) URL USER STORAGE_FILE]
 import { createInterface } from 'node:readline';
 import { Client } from '../../../web/client/offline/node.js';
 import { threads } from '../../../web/client/threads/index.js';
@@ -21,9 +21,9 @@ if (mode === 'live') {
   await app.started;
   for await (const command of commands()) app[command.do](command);
   await client.close();
-} else if (mode === 'finish_logout') {
+} else if (mode === 'finish_logout' || mode === 'end_push') {
   const client = new Client({ url, user, token: () => '', file: process.argv.at(-1) });
-  console.log(await client.finishLogout());
+  console.log(await (mode === 'end_push' ? client.endPush() : client.finishLogout()));
 } else {
   const simulation = new Simulation();
   for await (const command of commands()) print(await simulation.execute(command));

@@ -38,6 +38,9 @@ Future<void> run(List<String> arguments, [CryptoLibrary? library]) async {
   if (arguments case ['finish_logout', _, _, final path]) {
     return print((await ParleyClient.finishLogout(SqliteStorage(path))).name);
   }
+  if (arguments case ['end_push', final url, _, final path]) {
+    return print((await ParleyClient.endPush(url, SqliteStorage(path))).name);
+  }
   await simulate(commands);
 }
 

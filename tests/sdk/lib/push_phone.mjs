@@ -99,10 +99,18 @@ export class Phone {
     return result;
   }
 
-  async finishLogout() {
+  finishLogout() {
+    return this.#runOnce('finish_logout');
+  }
+
+  endPush() {
+    return this.#runOnce('end_push');
+  }
+
+  async #runOnce(mode) {
     const [program, ...args] = this.command;
     const url = `ws://127.0.0.1:${this.port}/v1/ws`;
-    const { stdout } = await promisify(execFile)(program, [...args, 'finish_logout', url, this.user, this.app.file]);
+    const { stdout } = await promisify(execFile)(program, [...args, mode, url, this.user, this.app.file]);
     return stdout.trim();
   }
 }

@@ -151,6 +151,12 @@ export class OfflineClient extends BaseClient {
     if (this.#loggingOut) return this.#loggingOut;
     return (await BaseClient.callEngine(this, 'finishLogout').catch(ignoreClosed)) ?? this.#logouts.finish();
   }
+  /** @returns {Promise<import('./index.js').LogoutResult>} */
+  async endPush() {
+    if (this.#loggingOut) return this.#loggingOut;
+    await this.close();
+    return this.#logouts.endPush(this.url, this.user);
+  }
 
   /** @param {Record<string, unknown>} data @param {{timeoutMs?: number}} [options] */
   async resolvePush(data, { timeoutMs = HANDLER_MS } = {}) {

@@ -89,6 +89,12 @@ export declare class Client<M extends Metadata = Metadata> extends PlainClient<M
    * also does so by itself, when it starts and on each connection.
    */
   finishLogout(): Promise<LogoutResult>;
+  /**
+   * Closes the client and ends this storage's push notifications, but keeps its data. Call it when another account
+   * takes over the device without a logout, and repeat it while the result is `pending`. It needs neither `connect()`
+   * nor a token.
+   */
+  endPush(): Promise<LogoutResult>;
   /** Finds the chat of a notification, or resolves with null. Waits up to `timeoutMs` (10 s) for a new chat to arrive. */
   resolvePush(payload: PushPayload, options?: { timeoutMs?: number }): Promise<PushTarget | null>;
   /** Loads what a notification is about. Resolves with null if it names no chat of the user. Needs the network. */

@@ -8,6 +8,7 @@ import { Session } from '../session.js';
 import { mismatch, tenantOf } from '../tenant.js';
 import { ALL_TRANSPORTS_TRIED } from '../transport/fallback.js';
 import { retryIfDamaged } from './damage.js';
+import { readRemoval, removalRow } from './registration.js';
 
 /**
  * @typedef {{url: string, user: string, device: string, attempt: number, token: string, stuck?: boolean,
@@ -25,12 +26,14 @@ const RETRY_CAP_MS = 300000;
 /** @type {Result[]} */
 const FAILURES = ['deletePushToken', 'pending']; // worst first
 
+/** @param {Result[]} results */
+const worstOf = (results) => FAILURES.find((one) => results.includes(one)) ?? 'done';
 /** @param {Login} login @param {Login} [value] Omit it to delete the row. @returns {Put} */
 const rowOf = ({ device }, value) => [`l/${device}`, value];
 /** @param {Rows} rows @returns {Promise<Login[]>} */
 const loginsIn = (rows) => rows.range('l/', 'l0');
 
-/** @param {Login} login @returns {Promise<'done' | 'pending' | 'unsupported'>} */
+/** @param {Omit<Login, 'attempt' | 'token'>} login @returns {Promise<'done' | 'pending' | 'unsupported'>} */
 async function removeBySecret({ url, tenant, user, device, secret }) {
   const body = JSON.stringify({ tenant, user, device, secret });
   const headers = { 'Content-Type': 'application/json' };
@@ -92,6 +95,18 @@ async function unregister(login, open) {
   // A proxy may forward only the socket. If the token fails, the secret can still succeed later.
   const hasTime = CLOCK.now() - start < TIMEOUT_MS / 2;
   return hasTime && (await removeByToken(login, open)) === 'done' ? 'done' : 'pending';
+}
+
+/** Keeps the login's data. @param {Rows} rows @param {string} url @param {string} user @returns {Promise<Result>} */
+async function endRegistration(rows, url, user) {
+  const { device, removal } = await readRemoval(rows);
+  if (!device) return 'done';
+  const result = removal.secret ? await removeBySecret({ url, user, device, ...removal }) : 'done';
+  if (result === 'pending') return result;
+  if (result === 'unsupported' || !removal.covered) return 'deletePushToken';
+  // The server would reject the user's next registration with this secret.
+  if (removal.secret) await rows.write({ put: [removalRow({ ...removal, secret: undefined })] });
+  return 'done';
 }
 
 /** @param {unknown} error @returns {Login[]} */
@@ -161,7 +176,15 @@ export class Logouts {
     const results = await Promise.all(attempts);
     // A new client may have opened the storage meanwhile. It then repeats these logouts.
     if (put.length > 0) await this.#update(put, rows).catch(() => {});
-    return FAILURES.find((one) => results.includes(one)) ?? 'done';
+    return worstOf(results);
+  }
+
+  /**
+   * Removes the registration of the login that has the storage, and tries the logouts. No engine may run.
+   * @param {string} url @param {string} user
+   */
+  endPush(url, user) {
+    return this.#withRows(async (rows) => worstOf([await endRegistration(rows, url, user), await this.finish(rows)]));
   }
 
   /**

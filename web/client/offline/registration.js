@@ -11,6 +11,16 @@ import { sha256 } from './sha256.js';
 
 const KEY = 'k/push';
 
+/** @param {Removal} removal @returns {Put} */
+export const removalRow = (removal) => [KEY, removal];
+
+/** @param {import('../internal.js').Rows} rows @returns {Promise<{device?: string, removal: Removal}>} */
+export async function readRemoval(rows) {
+  const [device, attempt, removal = {}] = await rows.get(['k/device', 'k/attempt', KEY]);
+  // A plain or older client that has connected since then may have registered without the secret.
+  return { device, removal: attempt === removal.ownAttempt ? removal : { ...removal, covered: false } };
+}
+
 export class Registration {
   /** @type {Removal} */
   removal = {};
@@ -28,9 +38,8 @@ export class Registration {
 
   async load() {
     const { rows } = this.#context;
-    const [device, attempt, removal = {}] = await rows.get(['k/device', 'k/attempt', KEY]);
-    // A plain or older client that has connected since then may have registered without the secret.
-    this.removal = attempt === removal.ownAttempt ? removal : { ...removal, covered: false };
+    const { device, removal } = await readRemoval(rows);
+    this.removal = removal;
     if (!device) await rows.write({ put: this.#set({ covered: true }) });
   }
 
@@ -49,7 +58,7 @@ export class Registration {
 
   /** @returns {Put[]} */
   get rows() {
-    return [[KEY, this.removal]];
+    return [removalRow(this.removal)];
   }
 
   /** @param {import('../index.js').Connection} connection */

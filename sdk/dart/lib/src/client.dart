@@ -163,6 +163,24 @@ final class ParleyClient {
     }
   }
 
+  /// Ends the push notifications of [storage], but keeps its data, and closes it. Call it when another account takes
+  /// over the device without a logout, and repeat it while the result is `pending`. [url] is that of [start].
+  static Future<LogoutResult> endPush(String url, ParleyStorage storage, {Transport transport = IoSocket.new}) async {
+    final socketUrl = _socketUrl(_baseUrl(url));
+    final rows = Rows(storage);
+    try {
+      final stored = await rows.load();
+      final logouts = Logouts(stored, transport, ParleyClock());
+      final own = await logouts.endRegistration(stored, socketUrl, rows.save);
+      final earlier = await logouts.finish(rows.save);
+      return own.index > earlier.index ? own : earlier;
+    } catch (error) {
+      throw storageError(error);
+    } finally {
+      await rows.close();
+    }
+  }
+
   /// Whether the key file of [storage], or the one at [keyFile], exists. If it does, a missing store key may only be
   /// locked, and must not be replaced. The result is also true if the system does not say. It opens neither file.
   static bool hasKeyFile(ParleyStorage storage, {String? keyFile}) {

@@ -5,6 +5,7 @@ import 'dart:io';
 import 'dart:math';
 
 import 'clock.dart';
+import 'engine/registration.dart';
 import 'engine/tenant.dart';
 import 'http_api.dart';
 import 'model.dart';
@@ -62,6 +63,19 @@ final class Logouts {
       }
     }
     return results.fold<LogoutResult>(LogoutResult.done, (worst, one) => one.index > worst.index ? one : worst);
+  }
+
+  /// Removes the registration of the login whose rows are [stored], and keeps its data. [url] is the socket's.
+  Future<LogoutResult> endRegistration(Json stored, Uri url, Future<void> Function(String key, Json row) save) async {
+    if (stored['device'] == null) return LogoutResult.done;
+    final push = stored['push'] as Json? ?? {};
+    final isCovered = push['covered'] == true && !isFromEarlierRelease(stored);
+    if (push['secret'] == null) return isCovered ? LogoutResult.done : LogoutResult.deletePushToken;
+    final result = await _removeBySecret({...push, 'url': '$url', 'user': stored['user'], 'device': stored['device']});
+    if (result == LogoutResult.pending) return LogoutResult.pending;
+    if (result == null || !isCovered) return LogoutResult.deletePushToken;
+    await save('push', {...push}..remove('secret')); // the server would reject the next registration with it
+    return LogoutResult.done;
   }
 
   Future<LogoutResult> _unregister(Json row) async {

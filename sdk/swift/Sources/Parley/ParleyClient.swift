@@ -163,6 +163,25 @@ public final class ParleyClient {
     return try result.mapError(ParleyError.storage).get()
   }
 
+  /// Ends the push notifications of `storage`, but keeps its data, and closes it. Call it when another account takes
+  /// over the device without a logout, and repeat it while the result is `pending`. `url` is that of `start`.
+  public static func endPush(
+    url: String, storage: any ParleyStorage, options: ParleyOptions = ParleyOptions()
+  ) async throws -> LogoutResult {
+    let address = try ServerAddress(url)
+    let rows = try Rows(storage)
+    let task = Task { () async throws -> LogoutResult in
+      let stored = try await rows.load()
+      let logouts = Logouts(stored.rows, options)
+      let own = try await logouts.endRegistration(of: stored, at: address.socket) { try await rows.write([$0: $1]) }
+      let earlier = try await logouts.finish { try await rows.write([$0: $1]) }
+      return max(own, earlier)
+    }
+    let result = await task.result
+    await rows.close()
+    return try result.mapError(ParleyError.storage).get()
+  }
+
   private func wipe() async throws -> LogoutResult {
     let (engine, rows, logouts) = (shell.engine, shell.rows, shell.logouts)
     logouts.rows["logout/\(device)"] = .object(shell.login)

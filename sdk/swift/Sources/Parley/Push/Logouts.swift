@@ -44,6 +44,23 @@ final class Logouts {
     return worst
   }
 
+  /// Removes the registration of the login whose rows are `stored`, and keeps its data. `url` is the socket's.
+  func endRegistration(
+    of stored: Stored, at url: URL, save: @MainActor (String, JSON) async throws -> Void
+  ) async rethrows -> LogoutResult {
+    guard let device = stored.rows["device"] else { return .done }
+    let push: JSONObject = stored["push"] ?? [:]
+    let isCovered = push["covered"] == true && !stored.isFromEarlierRelease
+    guard push["secret"] != nil else { return isCovered ? .done : .deletePushToken }
+    let login = push.patched(["url": url.absoluteString, "user": stored.rows["user"], "device": device])
+    let result = await removeBySecret(login)
+    if result == .pending { return .pending }
+    guard result == .done, isCovered else { return .deletePushToken }
+    // The server would reject the user's next registration with this secret.
+    try await save("push", .object(push.patched(["secret": nil])))
+    return .done
+  }
+
   /// Ends the logouts whose result was `deletePushToken`, and returns their keys. Call it after a new registration,
   /// which has either taken over their push token or has a new one.
   func dropStuck() -> [String] {
