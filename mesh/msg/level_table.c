@@ -20,5 +20,10 @@ const mesh_level_rule mesh_level_table[] = {
     { &mesh__tenant_row__descriptor, "erased", 0, "close_tenants", 0 },
     { &mesh__attached__descriptor, "guest_by_backend", 0, "guest_by_backend", 0 },
     { &mesh__block_list__descriptor, "guest_by_backend", 0, "guest_by_backend", 0 },
+    { &mesh__marks__descriptor, "handover", STORE_GROUP_LEVEL_V2_1, "handover", 0 },
+    { &mesh__sweep__descriptor, "handover", STORE_GROUP_LEVEL_V2_1, "handover", 0 },
+    { &mesh__state_item__descriptor, "concealed", STORE_GROUP_LEVEL_V2_1, "handover", 0 },
+    { &mesh__user_add__descriptor, "logs_in", STORE_GROUP_LEVEL_V2_1, "handover", 0 },
+    { &mesh__block_list__descriptor, "awaits_login", 0, "handover", 0 },
     { 0 },
 };

@@ -69,6 +69,7 @@ const store_notice_field store_notice_fields[] = {
     FIELD(former_step, V2, KIND),
     FIELD(former, V2, DETAIL),
     FIELD(converted_ms, V2, KIND),
+    FIELD(handover, V2_1, KIND),
 };
 /* clang-format on */
 

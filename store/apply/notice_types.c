@@ -12,14 +12,17 @@
 #include "store/apply/chat/members/import_author.h"
 #include "store/apply/chat/messages/followers.h"
 #include "store/apply/chat/receipts_chat.h"
+#include "store/apply/chat/vacancy.h"
 #include "store/apply/chat/webhook_undelivered.h"
 #include "store/apply/common/announcement_list.h"
 #include "store/apply/encryption/keyring.h"
 #include "store/apply/notice_fields.h"
 #include "store/apply/user/bans/ban_cleanup.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/deleted_mark.h"
 #include "store/apply/user/erasure/erase.h"
 #include "store/apply/user/erasure/forwards.h"
+#include "store/apply/user/erasure/handover.h"
 #include "store/apply/user/presence/presence.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
@@ -121,6 +124,11 @@ static bool check_erasing(const Mesh__Marks *m)
            empty_or_valid(m->erasing->by) && short_string(m->erasing->after, MESH_ID_MAX);
 }
 
+static bool check_handover(const Mesh__Marks *m)
+{
+    return in_same_tenant(m->user, m->to);
+}
+
 static bool check_block(const Mesh__Marks *m)
 {
     return mesh_qid_valid(m->person);
@@ -142,7 +150,8 @@ static void apply_chat_update(store_fsm *fsm, const Mesh__Marks *marks)
 {
     store_receipts_chat_apply(fsm, marks);
     store_notices_from_user(fsm, marks);
-    if (marks->banned) {
+    const bool is_deleted = fsm->level >= STORE_GROUP_LEVEL_V2_1 && store_deleted_mark_is_set(marks->deleted_version);
+    if (marks->banned || is_deleted) {
         store_webhook_undelivered_withdraw(fsm, marks->to, marks->user);
     }
 }
@@ -181,6 +190,9 @@ const store_notice_type store_notice_types[STORE_NOTICE_KINDS] = {
     KIND(ERASE_REPORT, REMOVAL, check_erasing, store_erase_user_apply_notice, store_predict_notice_user,
          .via_outbox = true),
     KIND(ERASE_STEP, REMOVAL, check_erasing, store_erase_user_apply_notice, NULL, .via_outbox = true),
+    KIND(HANDOVER, REMOVAL, check_handover, store_vacancy_apply_notice, store_predict_notice_chat, .via_outbox = true),
+    KIND(HANDED_OVER, REMOVAL, check_from_chat, store_handover_apply_report, store_predict_notice_user,
+         .via_outbox = true),
     KIND(RECOUNT, DELIVERY, check_origin, store_receipts_chat_recount, store_predict_notice_chat,
          .level = STORE_GROUP_LEVEL_OPERATIONS),
     KIND(CHAT_UPDATE, DELIVERY, check_origin, apply_chat_update, store_predict_notice_chat),

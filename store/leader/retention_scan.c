@@ -16,6 +16,7 @@
 #include "store/apply/retention/retention_rules.h"
 #include "store/apply/retention_period.h"
 #include "store/apply/user/inbox/inbox_retention.h"
+#include "store/apply/user/next_owner.h"
 
 /* The scan skips a row after this many consecutive Expire messages for it have deleted nothing. One attempt is not
  * enough. For example, an Expire deletes nothing if the same Raft log entry also contains a reply or an edit in that
@@ -185,6 +186,10 @@ static bool inbox_has_expired(found *f, mesh_slot slot, mesh_slice value)
     const Store__UserRow *row = unpack(f, &store__user_row__descriptor, value);
     if (row == NULL) {
         return false;
+    }
+    /* The Expire message also starts or resumes the handover of an erased user's ID. */
+    if (store_next_owner_needs_handover(f->e->fsm, row->erasing)) {
+        return true;
     }
     const store_inbox_retention rules = { row->n_rule_days, row->rule_days, row->rule_until_ms, row->rule_from_ms };
     uint64_t before = store_inbox_retention_cutoff(f->now_ms, f->e->period.days, rules);

@@ -288,7 +288,7 @@ static mesh_err check_state(checker *c, const row_key *at, const ProtobufCMessag
     store_key key;
     uint64_t state_seq = ((const Mesh__StateItem *)row)->state_seq;
     store_key_change(&key, at->slot, at->id, state_seq);
-    if (!has_key(c, &key)) {
+    if (!((const Mesh__StateItem *)row)->concealed && !has_key(c, &key)) {
         missing(c, "user", at->id, "state_seq", state_seq);
     }
     return MESH_OK;

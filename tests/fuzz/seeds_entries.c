@@ -158,6 +158,20 @@ static void append_former_notices(seed_log *log)
     append_notice(log, &to_chat);
 }
 
+static void append_handover(seed_log *log)
+{
+    Mesh__Handover handover = MESH__HANDOVER__INIT;
+    Mesh__Marks to_user = MESH__MARKS__INIT, to_chat = MESH__MARKS__INIT;
+    handover.erasure = START_MS;
+    to_user.to = to_chat.user = BOB;
+    to_user.chat = to_chat.to = CHAT;
+    to_user.handover = to_chat.handover = &handover;
+    append_notice(log, &to_chat);
+    append_notice(log, &to_user);
+    handover.has_owner = true;
+    append_notice(log, &to_chat);
+}
+
 static void append_progress(seed_log *log)
 {
     store_key key;
@@ -250,6 +264,7 @@ static void put_internal_entries(mesh_buf *out)
     append_search(&log);
     append_notices(&log);
     append_former_notices(&log);
+    append_handover(&log);
     append_overdue(&log);
     append_withdrawn(&log);
     append_edit(&log, MESH__EDIT_OP__EDIT_ADD, "default/cyd");

@@ -1,8 +1,9 @@
 // Sends the writes that ordinary load lacks, so that an upgrade test can compare the rows that two versions produce from
 // them. When a fix changes rows from a new level on, add the requests that it affects here.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { promisify } from 'node:util';
 import { callApi } from './api.mjs';
 import { until } from './cluster.mjs';
 import { command } from './cold.mjs';
@@ -241,4 +242,20 @@ export async function tourFeatures(cluster, phase) {
   await call(admin, 'chat.clear', { chat, seq: 1000 });
   await call(owner, 'chat.delete', { chat });
   await call(owner, 'chat.delete', { chat, forget: true });
+
+  // Two users are erased, and one of the IDs is used again.
+  const erased = [`vacant|${phase}`, `reused|${phase}`];
+  const family = await call(owner, 'chat.create', { members: erased, history: 'from_join' });
+  for (const user of erased) {
+    await call(owner, 'send', { to: user, body: 'text' });
+    await call(user, 'chat.pin', { chat: family.chat });
+    await call(user, 'block', { user: member });
+    await call(member, 'send', { to: user, body: 'text' });
+  }
+  const erase = (user) =>
+    promisify(execFile)(cluster.binary, ['user', 'erase', '--user', user, '--data', cluster.data]);
+  await Promise.all(erased.map(erase));
+  await call(erased[1], 'chats', {}, { iat: Date.now() / 1000 });
+  await call(owner, 'chat.add', { chat: family.chat, members: erased });
+  for (const to of erased) await call(owner, 'send', { to, body: 'text', reply_to: 1 });
 }

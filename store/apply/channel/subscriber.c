@@ -51,7 +51,7 @@ store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const s
     }
     const Store__SubscriberRow *row = store_subscriber_get(fsm, arena, chat, user);
     if (row == NULL) {
-        return member;
+        return member != NULL && store_member_is_erased(member) ? NULL : member;
     }
     member = temporary_member(arena, user, MESH__ROLE__ROLE_MEMBER);
     member->name = row->name[0] != '\0' ? row->name : NULL;
@@ -92,7 +92,7 @@ store_member *store_subscriber_lookup_reader_at(store_fsm *fsm, mesh_arena *aren
 store_member *store_subscriber_lookup_last(const store_chat *chat, const char *user)
 {
     store_member *member = store_chat_member(chat, user);
-    return member != NULL && store_member_entitled(member, chat->head_seq) ? member : NULL;
+    return member != NULL && store_member_received(member, chat->head_seq) ? member : NULL;
 }
 
 size_t store_subscriber_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *after, char **users,

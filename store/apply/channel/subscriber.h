@@ -17,7 +17,7 @@ Store__SubscriberRow *store_subscriber_get(store_fsm *fsm, mesh_arena *arena, co
 void store_subscriber_save(store_fsm *fsm, const store_chat *chat, const char *user, const Store__SubscriberRow *row);
 
 /* Looks a user up in any kind of chat: first as a current member, then as a subscriber, then as a former member.
- * Returns NULL if the user is none of these.
+ * Returns NULL if the user is none of these, or if only an erased user of that ID was a member.
  *
  * A subscriber has no member record, so the result is a temporary record in arena that has `subscriber` set. The record
  * describes a member who has been in the chat since its first entry. It must not be saved with

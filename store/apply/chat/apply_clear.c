@@ -90,8 +90,11 @@ static store_member *find_member(store_fsm *fsm, const store_chat *chat, const c
     if (!chat->deleted) {
         return store_subscriber_lookup(fsm, fsm->arena, chat, user);
     }
-    return fsm->level >= STORE_GROUP_LEVEL_V2 ? store_chat_member(chat, user)
-                                              : store_subscriber_lookup_last(chat, user);
+    if (fsm->level < STORE_GROUP_LEVEL_V2) {
+        return store_subscriber_lookup_last(chat, user);
+    }
+    store_member *member = store_chat_member(chat, user);
+    return member != NULL && store_member_is_erased(member) ? NULL : member;
 }
 
 static mesh_fault check(const store_fsm *fsm, const store_chat *chat, const store_member *member, uint64_t seq)

@@ -152,6 +152,7 @@ static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
     if (err == MESH_OK && !(chat->deleted && recreates)) {
+        store_direct_chat_admit_next_owners(fsm, chat, create->user);
         respond_exists(fsm, chat, create, answer);
     } else if (err != MESH_OK && err != MESH_NOT_FOUND) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);

@@ -240,6 +240,8 @@ static bool open_chat(store_fsm *fsm, post *p, Mesh__Msg *answer)
         reject(fsm, send, fault, answer);
         return false;
     }
+    /* The epoch, the quote and the mentions depend on the recipients. */
+    store_direct_chat_admit_next_owners(fsm, p->chat, send->user);
     if (!store_epoch_allow_send(fsm, p->chat, send, answer)) {
         return false;
     }

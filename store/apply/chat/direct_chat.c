@@ -186,6 +186,24 @@ void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *us
     }
 }
 
+static void fill_vacancy(store_fsm *fsm, store_chat *chat, store_member *member)
+{
+    member->left = false;
+    member->vacancy = STORE_VACANCY_NONE;
+    update_membership(fsm, chat, member);
+}
+
+void store_direct_chat_admit_next_owners(store_fsm *fsm, store_chat *chat, const char *by)
+{
+    for (size_t i = 0; is_direct(chat) && !chat->deleted && i < chat->n_members; i++) {
+        store_member *member = chat->members[i];
+        const bool acts = member->vacancy == STORE_VACANCY_UNUSED && strcmp(member->user, by) == 0;
+        if (member->left && (member->vacancy == STORE_VACANCY_CLAIMED || acts)) {
+            fill_vacancy(fsm, chat, member);
+        }
+    }
+}
+
 void store_direct_chat_announce_leave(store_fsm *fsm, const store_chat *chat, store_member *member)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -203,6 +221,7 @@ void store_direct_chat_leave(store_fsm *fsm, store_chat *chat, const char *user)
 {
     store_member *member = store_chat_record(chat, user);
     member->left = true;
+    member->vacancy = STORE_VACANCY_NONE;
     update_membership(fsm, chat, member);
     store_direct_chat_announce_leave(fsm, chat, member);
 }

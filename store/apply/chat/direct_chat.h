@@ -20,6 +20,10 @@ mesh_fault store_direct_chat_may_write(const store_chat *chat, const char *user)
  * left. */
 void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *user);
 
+/* Call when `by` is about to write in the chat, or asks to create it. In a direct chat, the next owner of an erased ID
+ * then becomes a member, if that is `by` or the ID is in use again (store/apply/chat/vacancy.h). */
+void store_direct_chat_admit_next_owners(store_fsm *fsm, store_chat *chat, const char *by);
+
 /* Makes the user leave a direct chat. */
 void store_direct_chat_leave(store_fsm *fsm, store_chat *chat, const char *user);
 /* Tells the shard of a member who has left. */

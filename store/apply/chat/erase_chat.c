@@ -19,6 +19,7 @@
 #include "store/apply/chat/settings/authors.h"
 #include "store/apply/chat/settings/group_avatar.h"
 #include "store/apply/chat/settings/listing.h"
+#include "store/apply/chat/vacancy.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
@@ -139,15 +140,13 @@ static void flag_departure(store_fsm *fsm, const store_chat *chat, size_t from)
 static bool leave(store_fsm *fsm, const store_chat *chat, const Mesh__Marks *marks)
 {
     static char none[] = "";
-    char id[32];
     Mesh__Msg answer = MESH__MSG__INIT;
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
     MESH_MSG(msg, CHAT_EDIT_MORE, chat_edit_more, &edit);
-    snprintf(id, sizeof id, "erase.%llu", (unsigned long long)marks->erasing->number);
     edit.user = marks->user;
     edit.user_name = none;
     edit.chat = chat->id;
-    edit.client_msg_id = mesh_arena_strdup(fsm->arena, id);
+    edit.client_msg_id = store_vacancy_departure_id(fsm->arena, marks->erasing->number);
     edit.op = MESH__EDIT_OP__EDIT_DECLINE;
     msg.key = chat->id;
     msg.guests_inherit_last = marks->erasing->guests_inherit_last;
@@ -632,6 +631,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
     if (at.from == 0 && left->texts > 0) {
         store_notices_erase_author(fsm, chat, marks->user);
         store_authors_erase(fsm, chat, marks->user);
+        store_vacancy_withdraw(fsm, chat, marks->user);
         unlist(fsm, chat, marks->user, marks->user, left);
     }
     if (at.from == 0 && left->texts > 0 && leave(fsm, chat, marks)) {

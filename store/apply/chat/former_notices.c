@@ -12,14 +12,14 @@
 static void notify_deletion(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t last_seq)
 {
     const uint64_t end = store_member_end(member, last_seq);
-    if (end != 0 && end <= last_seq) {
+    if (end > member->erased_seq && end <= last_seq) {
         store_apply_clear_to(fsm, chat, member, end);
     }
 }
 
 static void notify_conversion(store_fsm *fsm, const store_chat *chat, store_member *member, uint64_t converted_ms)
 {
-    if (member->n_spans == 0 || store_member_present(member) ||
+    if (member->n_spans == 0 || store_member_present(member) || store_member_is_erased(member) ||
         store_subscriber_get(fsm, fsm->arena, chat, member->user) != NULL) {
         return;
     }

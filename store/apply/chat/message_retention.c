@@ -21,6 +21,7 @@
 #include "store/apply/search/search_index.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox/inbox_retention.h"
+#include "store/apply/user/next_owner.h"
 
 typedef struct store_message_retention_job {
     struct store_message_retention_job *next;
@@ -254,6 +255,7 @@ static void expire_inbox(store_fsm *fsm, const Mesh__Expire *ask)
         fsm->error = MESH_CORRUPT;
         return;
     }
+    store_next_owner_resume_handover(fsm, user);
     const store_inbox_retention rules = { user->n_rules, user->rule_days, user->rule_until_ms, user->rule_from_ms };
     uint64_t before = store_inbox_retention_cutoff(store_retention_clock_now(fsm), ask->keep_days, rules);
     if (before > 0 && !user->is_placeholder) {

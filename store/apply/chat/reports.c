@@ -79,7 +79,7 @@ static size_t add_reason(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Rep
 static bool may_read(const store_chat *chat, const store_member *member, uint64_t seq)
 {
     return member != NULL && seq <= store_member_end(member, chat->head_seq) &&
-           (store_chat_is_open(chat) || store_member_entitled(member, seq));
+           (store_chat_is_open(chat) || store_member_received(member, seq));
 }
 
 /* Returns true if the user may report the message. That is the case for every reader, such as a

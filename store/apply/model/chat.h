@@ -1,7 +1,8 @@
 /* The in-memory form of a chat: its kind, name and last entry (the head), and all current and former members.
  *
  * A span is the range of seqs [from, to] of one period of membership. A member receives exactly the entries in their
- * spans. Only the last span ever changes, so a member never loses access to an old entry.
+ * spans. Only the last span ever changes, so a member never loses access to an old entry. The exception is an erased
+ * user, whose spans then only order the deliveries to the ID (store/apply/user/erasure/handover.h).
  *
  * To detect gaps, a delivery of seq s names the previous seq that the member received (store_member_prev). This is
  * normally s - 1. If s is the first seq of a span, it is the last seq of the previous span.
@@ -48,6 +49,13 @@ typedef struct store_span {
     uint64_t from, to; /* `to` is 0 while the user is still a member */
 } store_span;
 
+/* Whether an erasure has left a place in a direct chat. Danger: these values are stored on disk. */
+typedef enum store_vacancy {
+    STORE_VACANCY_NONE = 0,
+    STORE_VACANCY_UNUSED = 1, /* the ID has no owner, and receives nothing */
+    STORE_VACANCY_CLAIMED = 2 /* the ID is in use again, and joins with the chat's next message */
+} store_vacancy;
+
 typedef struct store_member {
     Mesh__Role role; /* ROLE_NONE after removal */
     uint64_t read_seq, read_count;
@@ -71,7 +79,9 @@ typedef struct store_member {
     bool reader;   /* counted in store_chat.readers */
     bool admin;    /* a temporary record for admin access; see store/apply/model/admin.h */
     bool imported; /* imported history names the user outside of any span (store/apply/chat/members/import_author.h) */
-    uint64_t posted_ms; /* time of the member's last message in slow mode */
+    uint64_t posted_ms;           /* time of the member's last message in slow mode */
+    uint64_t erasure, erased_seq; /* as in MemberRow */
+    store_vacancy vacancy;        /* counts only while `left` is set */
     /* Number of membership periods. It is 0 for a user who blocked the other user before their direct chat was created.
      * Such a user was never a member, and the record exists to store the block. */
     unsigned n_spans;
@@ -266,7 +276,12 @@ void store_chat_pin(store_chat *chat, uint64_t seq);
 void store_chat_unpin(store_chat *chat, uint64_t seq);
 
 bool store_member_present(const store_member *member);
+/* Returns true if the entry is delivered to the member's ID. */
 bool store_member_entitled(const store_member *member, uint64_t seq);
+/* Like store_member_entitled, but false for the entries of an erased user who had the ID before. */
+bool store_member_received(const store_member *member, uint64_t seq);
+/* Returns true if all of the member's spans belonged to an erased user. Requests then treat the ID as a stranger. */
+bool store_member_is_erased(const store_member *member);
 /* Returns the last seq below `seq` that the member may receive, or 0 if there is none. The member must have been in
  * the chat at `seq`. */
 uint64_t store_member_prev(const store_member *member, uint64_t seq);

@@ -188,6 +188,17 @@ bool store_member_entitled(const store_member *member, uint64_t seq)
     return false;
 }
 
+bool store_member_received(const store_member *member, uint64_t seq)
+{
+    return seq > member->erased_seq && store_member_entitled(member, seq);
+}
+
+bool store_member_is_erased(const store_member *member)
+{
+    return member->erased_seq > 0 && !store_member_present(member) &&
+           store_member_next(member, member->erased_seq) == 0;
+}
+
 uint64_t store_member_prev(const store_member *member, uint64_t seq)
 {
     for (unsigned i = member->n_spans; i-- > 0;) {
@@ -279,6 +290,9 @@ void store_chat_save_member(store_chat *chat, store_member *member, store_rows *
     row.guest_version = member->guest_version;
     row.deleted_version = member->deleted_version;
     row.cleared_seq = member->cleared_seq;
+    row.erasure = member->erasure;
+    row.erased_seq = member->erased_seq;
+    row.vacancy = (uint32_t)member->vacancy;
     row.alias = member->alias != NULL ? member->alias : row.alias;
     row.app = member->app;
     row.imported = member->imported;
@@ -310,6 +324,9 @@ mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, mesh_slice 
     member->guest_version = row->guest_version;
     member->deleted_version = row->deleted_version;
     member->cleared_seq = row->cleared_seq;
+    member->erasure = row->erasure;
+    member->erased_seq = row->erased_seq;
+    member->vacancy = (store_vacancy)row->vacancy;
     store_member_set_alias(member, row->alias);
     member->app = row->app;
     member->imported = row->imported;

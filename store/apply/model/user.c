@@ -140,6 +140,10 @@ static void load_erasing(store_user *user, const Store__UserRow *row)
         *user->erasing = (store_erasing){ .number = of->number,
                                           .guests_inherit_last = of->guests_inherit_last,
                                           .phase = (store_erase_phase)of->phase,
+                                          .handed_over = of->handed_over,
+                                          .was_reused = of->was_reused,
+                                          .has_owner = of->has_owner,
+                                          .batch_ms = of->batch_ms,
                                           .chats = of->chats,
                                           .unfinished_chats = of->left };
         snprintf(user->erasing->after, sizeof user->erasing->after, "%s", of->after);
@@ -346,6 +350,10 @@ static void put_erasing(const store_user *user, Store__UserRow *row, Store__Eras
         erasing->left = user->erasing->unfinished_chats;
         erasing->after = user->erasing->after;
         erasing->guests_inherit_last = user->erasing->guests_inherit_last;
+        erasing->handed_over = user->erasing->handed_over;
+        erasing->was_reused = user->erasing->was_reused;
+        erasing->has_owner = user->erasing->has_owner;
+        erasing->batch_ms = user->erasing->batch_ms;
         row->erasing = erasing;
     }
 }

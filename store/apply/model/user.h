@@ -113,7 +113,11 @@ typedef enum store_erase_phase {
     STORE_ERASE_IN_CHATS = 2,
     STORE_ERASE_IN_INBOX = 3,
     STORE_ERASE_DONE = 4,
-    STORE_ERASE_IN_FORWARDS = 5 /* follows STORE_ERASE_IN_CHATS, from level 16 */
+    STORE_ERASE_IN_FORWARDS = 5, /* follows STORE_ERASE_IN_CHATS, from level 16 */
+    /* From level 17, these three follow STORE_ERASE_IN_FORWARDS (store/apply/user/erasure/handover.h). */
+    STORE_ERASE_IN_HANDOVER = 6,
+    STORE_ERASE_IN_BLOCKS = 7,
+    STORE_ERASE_IN_FORMER_CONTACTS = 8
 } store_erase_phase;
 
 /* Progress of a user's most recent erasure; see store/apply/user/erasure/erase.h. */
@@ -123,6 +127,10 @@ typedef struct store_erasing {
     uint32_t chats, unfinished_chats; /* number of chats asked to erase the user, and how many have not finished */
     char after[MESH_QID_MAX + 1];     /* ID of the last contact or chat that the erasure has processed */
     bool guests_inherit_last;         /* the policy at the start; see store/apply/chat/members/succession.h */
+    bool handed_over;                 /* all chats have reported their handover */
+    bool was_reused;                  /* the ID was in use again before the handover began */
+    bool has_owner;                   /* the direct chats have been told that the ID is in use again */
+    uint64_t batch_ms;                /* when the latest batch of chats was asked for its handover */
 } store_erasing;
 
 typedef struct store_user {

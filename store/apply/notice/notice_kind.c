@@ -27,6 +27,8 @@ store_notice_kind store_notice_kind_of(const Mesh__Marks *marks)
         [STORE_NOTICE_ERASE_CHAT] = marks->erasing != NULL && is_to_chat,
         [STORE_NOTICE_ERASE_REPORT] = marks->erasing != NULL && marks->chat[0] != '\0',
         [STORE_NOTICE_ERASE_STEP] = marks->erasing != NULL,
+        [STORE_NOTICE_HANDOVER] = marks->handover != NULL && is_to_chat,
+        [STORE_NOTICE_HANDED_OVER] = marks->handover != NULL,
         [STORE_NOTICE_RECOUNT] = marks->recount_seq != 0 && is_to_chat,
         [STORE_NOTICE_CHAT_UPDATE] = is_to_chat,
         [STORE_NOTICE_BLOCK] = marks->person[0] != '\0',

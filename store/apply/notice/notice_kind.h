@@ -28,6 +28,8 @@ typedef enum store_notice_kind {
     STORE_NOTICE_ERASE_CHAT,     /* to a chat: deletes the content of an erased or banned user */
     STORE_NOTICE_ERASE_REPORT,   /* to an erased user: a chat has finished or postponed its part */
     STORE_NOTICE_ERASE_STEP,     /* from an erased user to itself: erases more rows */
+    STORE_NOTICE_HANDOVER,       /* to a chat: separates an erased user from the ID's next owner */
+    STORE_NOTICE_HANDED_OVER,    /* to an erased user: a chat has done that */
     STORE_NOTICE_RECOUNT,        /* to a chat: asks for the number of deleted unread messages */
     STORE_NOTICE_CHAT_UPDATE,    /* to a chat: any combination of a member's receipts, name, block and flags */
     STORE_NOTICE_BLOCK,          /* to a user: another user has blocked or unblocked this one */

@@ -127,7 +127,8 @@ static bool swept_chat(store_prediction *p, const store_user *user, const Mesh__
     } else if (sweep->from < position->inbox_seq && position->inbox_seq <= sweep->upto) {
         store_predict_member_receipt(p, chat, user->id, position->last_seq, false);
     } else if (sweep->hide != 0 || sweep->named != 0 || sweep->banned || sweep->keys_changed ||
-               sweep->guest_version != 0 || sweep->deleted_version != 0) {
+               sweep->guest_version != 0 || sweep->deleted_version != 0 ||
+               (sweep->handover != NULL && mesh_id_is_direct(chat))) {
         store_prediction_chat(p, chat);
     } else {
         return false;

@@ -187,13 +187,15 @@ static mesh_err name_author(const view *v, Mesh__Entry *entry)
 }
 
 /* Like store_entry_resolve_fill, but consecutive replies to one message share one read of it, and an edit of a
- * cleared message has no text. */
+ * cleared message, or of one that an erased user has received, has no text. */
 static mesh_err resolve(view *v, Mesh__Entry *entry)
 {
-    if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED && entry->ref_seq <= v->visible.cleared_seq) {
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED &&
+        entry->ref_seq <= mesh_max(v->visible.cleared_seq, v->visible.erased_seq)) {
         store_entry_resolve_target(entry, NULL, v->fsm->level);
         return MESH_OK;
     }
+    store_visibility_filter_quote(&v->visible, entry);
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED || entry->quote == NULL || entry->quote->closed) {
         return store_entry_resolve_fill(v->fsm, v->arena, v->on_cold, entry);
     }

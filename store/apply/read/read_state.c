@@ -111,7 +111,7 @@ void store_read_who(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mes
         store_entry_respond_fault(arena, answer, by == NULL ? FAULT_NOT_FOUND : FAULT_DENIED);
         return;
     }
-    if (ask->seq == 0 || ask->seq > chat->head_seq || !store_member_entitled(by, ask->seq)) {
+    if (ask->seq == 0 || ask->seq > chat->head_seq || !store_member_received(by, ask->seq)) {
         store_entry_respond_fault(arena, answer, FAULT_INVALID);
         return;
     }

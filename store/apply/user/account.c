@@ -13,6 +13,7 @@
 #include "store/apply/user/deleted_mark.h"
 #include "store/apply/user/guest_mark.h"
 #include "store/apply/user/large_avatar.h"
+#include "store/apply/user/next_owner.h"
 
 /* Loads the user's account row. If the row does not exist, all fields are empty. Errors: MESH_CORRUPT. */
 static mesh_err load(store_fsm *fsm, mesh_arena *arena, const store_user *user, Store__PersonRow *row)
@@ -56,6 +57,20 @@ mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_us
     *registered_p = false;
     mesh_err err = load(fsm, arena, user, &row);
     return err == MESH_OK ? is_registered(fsm, user, &row, registered_p) : err;
+}
+
+mesh_err store_account_is_deleted(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *deleted_p)
+{
+    Store__PersonRow row;
+    bool registered = false;
+    mesh_err err = load(fsm, arena, user, &row);
+    /* An erasure sets gone_ms too, but its ID counts as a new one. */
+    const bool was_deleted = err == MESH_OK && row.gone_ms > (user->erasing != NULL ? user->erasing->number : 0);
+    if (was_deleted && !store_deleted_mark_is_set(user->deleted_version)) { /* reactivated, or from below level 16 */
+        err = is_registered(fsm, user, &row, &registered);
+    }
+    *deleted_p = was_deleted && !registered;
+    return err;
 }
 
 /* ---- users without a device ---- */
@@ -158,6 +173,10 @@ void store_apply_user_add(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
         store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
         return;
     }
+    if (add->logs_in && !store_next_owner_log_in(fsm, user, answer)) {
+        return;
+    }
+    store_next_owner_register(fsm, user);
     bool fresh = !row.added || (put && add->password[0] != '\0');
     if (fresh) {
         row.added = true;

@@ -30,6 +30,8 @@
 
 /* Sets *registered_p to whether the user is registered. Errors: MESH_CORRUPT. */
 mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *registered_p);
+/* Sets *deleted_p to whether the user's account is deleted, and has not been reactivated. Errors: MESH_CORRUPT. */
+mesh_err store_account_is_deleted(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *deleted_p);
 /* Sets *never_p to true if the user is not registered and has never done anything, such as writing in a chat, blocking
  * a user or adding a contact. Errors: MESH_CORRUPT. */
 mesh_err store_account_is_unused(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *never_p);

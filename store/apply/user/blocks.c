@@ -18,6 +18,7 @@
 #include "store/apply/user/bans/user_ban.h"
 #include "store/apply/user/deleted_mark.h"
 #include "store/apply/user/guest_mark.h"
+#include "store/apply/user/next_owner.h"
 #include "store/apply/user/presence/presence.h"
 #include "store/apply/user/receipts_user.h"
 #include "store/apply/user/state/block_policy.h"
@@ -249,6 +250,9 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
         }
         position->wrote = true;
     }
+    if (own && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
+        store_next_owner_on_message(fsm, user, entry);
+    }
     bool recreates = starts_again(fsm, entry, own, position);
     if (recreates) {
         update_feed(fsm, user, entry->chat, is_odd(position->request), false);
@@ -427,6 +431,7 @@ static void set_blocked(store_fsm *fsm, store_user *user, store_state_item *item
         user->blocked_ever++;
         store_user_save(user, fsm->rows);
     }
+    store_state_feed_reveal(item);
     item->row.person->blocked = on;
     item->row.person->block = (uint32_t)store_fsm_next_toggle(fsm, item->row.person->block); /* odd while blocked */
     item->changed = true;
@@ -445,9 +450,25 @@ static void set_blocked(store_fsm *fsm, store_user *user, store_state_item *item
  * The blocked user's router caches who may see that user's presence, so it must learn of the block
  * (store/apply/user/presence/presence.h). The update for that user therefore always goes through the outbox and that
  * router, even within one shard. */
-mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on)
+static void send_block(store_fsm *fsm, const store_user *user, const Mesh__Person *person, Mesh__Handover *handover)
 {
     mesh_qid chat;
+    mesh_id_direct(user->id, person->user, &chat);
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = chat.s;
+    marks.user = user->id;
+    marks.block = person->block;
+    marks.handover = handover;
+    store_notice_send(fsm, &marks);
+    Mesh__Marks hides = MESH__MARKS__INIT;
+    hides.to = person->user;
+    hides.person = user->id;
+    hides.block = person->block;
+    store_notice_enqueue(fsm, &hides);
+}
+
+mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on)
+{
     store_state_item *item = store_state_feed_block(fsm, user, person);
     if (item == NULL) {
         return FAULT_UNAVAILABLE;
@@ -461,18 +482,23 @@ mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person
     if (item->row.person->block == 0) {
         return FAULT_NONE; /* the user has never blocked this person, so there is nothing to send */
     }
-    mesh_id_direct(user->id, person, &chat);
-    Mesh__Marks marks = MESH__MARKS__INIT;
-    marks.to = chat.s;
-    marks.user = user->id;
-    marks.block = item->row.person->block;
-    store_notice_send(fsm, &marks);
-    Mesh__Marks hides = MESH__MARKS__INIT;
-    hides.to = item->row.person->user;
-    hides.person = user->id;
-    hides.block = item->row.person->block;
-    store_notice_enqueue(fsm, &hides);
+    send_block(fsm, user, item->row.person, NULL);
     return FAULT_NONE;
+}
+
+void store_blocks_erase(store_fsm *fsm, store_user *user, const char *person)
+{
+    store_state_item *item = store_state_feed_block(fsm, user, person);
+    if (item == NULL) {
+        return;
+    }
+    if (item->row.person->blocked) {
+        Mesh__Handover handover = MESH__HANDOVER__INIT;
+        handover.erasure = user->erasing->number;
+        set_blocked(fsm, user, item, false);
+        send_block(fsm, user, item->row.person, &handover);
+    }
+    store_state_feed_conceal(fsm, user, item);
 }
 
 void store_blocks_rename_user(store_fsm *fsm, store_user *user, const char *name)
@@ -557,6 +583,7 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     Mesh__BlockList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__block_list__init(list);
     list->registered = registered;
+    list->awaits_login = ask_for->token != NULL && !ask_for->token->api_key && store_next_owner_is_awaited(fsm, user);
     list->guest_version = ask_for->token != NULL ? user->guest_version : 0;
     list->guest_by_backend = ask_for->token != NULL && user->guest_by_backend;
     list->name = ask_for->token != NULL ? mesh_arena_strdup(arena, user->name) : list->name;

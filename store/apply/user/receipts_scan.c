@@ -1,7 +1,7 @@
 /* Sends an update to each of a user's chats: a read receipt, a delivery receipt, the user's setting for hiding read
- * receipts, the user's new name, the mark of a guest or deleted account, changed keys, or a ban. The scan is a chain
- * (store/apply/common/chain.h), whose steps each handle one batch of chats. The two kinds of receipt visit only the
- * chats that have changed, if an index or the inbox lists those. */
+ * receipts, the user's new name, the mark of a guest or deleted account, changed keys, a ban, or the reuse of an erased
+ * ID. The scan is a chain (store/apply/common/chain.h), whose steps each handle one batch of chats. The two kinds of
+ * receipt visit only the chats that have changed, if an index or the inbox lists those. */
 #include <stdio.h>
 #include <string.h>
 
@@ -40,6 +40,7 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
     marks->named = sweep->named;
     marks->guest_version = sweep->guest_version;
     marks->deleted_version = sweep->deleted_version;
+    marks->handover = mesh_id_is_direct(marks->to) ? sweep->handover : NULL;
     marks->banned = sweep->banned && (fsm->level >= STORE_GROUP_LEVEL_V1_4 || !mesh_id_is_direct(marks->to));
     /* A user who has left or blocks a direct chat does not see its conversion, but remains a recipient of keys. */
     marks->keys_changed = sweep->keys_changed && (position->encrypted || mesh_id_is_direct(marks->to));
@@ -62,7 +63,8 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
         clear_marked_unread(fsm, user, marks->to);
     }
     return marks->hide != 0 || marks->named != 0 || marks->delivered_seq != 0 || marks->read_seq != 0 ||
-           marks->banned || marks->keys_changed || marks->guest_version != 0 || marks->deleted_version != 0;
+           marks->banned || marks->keys_changed || marks->guest_version != 0 || marks->deleted_version != 0 ||
+           marks->handover != NULL;
 }
 
 /* Sends the sweep's update to one chat. Returns false if there is nothing to send, or on failure (see fsm->error). */
@@ -89,7 +91,7 @@ static uint64_t estimate_work(const store_user *user, const Mesh__Sweep *sweep)
 {
     uint64_t chats = user->chats;
     if (sweep->hide != 0 || sweep->named != 0 || sweep->read || sweep->keys_changed || sweep->guest_version != 0 ||
-        sweep->deleted_version != 0) {
+        sweep->deleted_version != 0 || sweep->handover != NULL) {
         return chats * STORE_WORK_NOTICE;
     }
     /* Each inbox entry causes at most one delivery receipt. */

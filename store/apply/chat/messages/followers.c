@@ -676,7 +676,7 @@ static mesh_fault open_thread(thread *t, const char *user)
     if (by == NULL || !store_member_present(by)) {
         return by == NULL ? FAULT_NOT_FOUND : FAULT_DENIED;
     }
-    if (t->tracked && (store_chat_is_open(t->chat) || store_member_entitled(by, t->row.last_seq))) {
+    if (t->tracked && (store_chat_is_open(t->chat) || store_member_received(by, t->row.last_seq))) {
         return FAULT_NONE;
     }
     Mesh__Entry *root;

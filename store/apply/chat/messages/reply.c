@@ -17,7 +17,7 @@
 static mesh_fault read_visible(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,
                                Mesh__Entry **entry_p)
 {
-    bool may_see = store_chat_is_open(chat) || store_member_entitled(by, seq);
+    bool may_see = store_chat_is_open(chat) || store_member_received(by, seq);
     if ((seq <= chat->expired_seq && !store_group_avatar_is_retained(chat, seq)) || seq > chat->head_seq || !may_see) {
         return FAULT_NOT_FOUND;
     }
@@ -52,7 +52,7 @@ static mesh_fault find_message(store_fsm *fsm, const store_chat *chat, const sto
 bool store_reply_closed(const store_chat *chat, uint64_t seq)
 {
     for (size_t i = 0; i < chat->n_members && !store_chat_is_open(chat); i++) {
-        if (store_member_present(chat->members[i]) && !store_member_entitled(chat->members[i], seq)) {
+        if (store_member_present(chat->members[i]) && !store_member_received(chat->members[i], seq)) {
             return true;
         }
     }

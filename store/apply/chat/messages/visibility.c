@@ -31,17 +31,19 @@ static void init(store_visibility *v, const store_chat *chat, const store_member
     const uint64_t end = reader != NULL ? store_member_end(reader, chat->head_seq) : chat->head_seq;
     /* The entry deleted_seq lists the members of the deleted chat. */
     const bool saw_deletion =
-        reader != NULL && !reader->subscriber && !reader->admin && store_member_entitled(reader, chat->deleted_seq);
+        reader != NULL && !reader->subscriber && !reader->admin && store_member_received(reader, chat->deleted_seq);
     const uint64_t floor = saw_deletion ? chat->expired_seq : mesh_max(chat->expired_seq, chat->deleted_seq);
     v->n_ranges = 0;
     v->cleared_seq = cleared_seq;
+    v->erased_seq = 0;
     if (reader == NULL || store_chat_is_open(chat)) {
         add_range(v, chat, (store_span){ 1, end }, floor);
         return;
     }
+    v->erased_seq = reader->erased_seq;
     for (unsigned i = 0; i < reader->n_spans; i++) {
         const store_span span = reader->spans[i];
-        add_range(v, chat, (store_span){ span.from, span.to != 0 ? span.to : end }, floor);
+        add_range(v, chat, (store_span){ mesh_max(span.from, v->erased_seq + 1), span.to != 0 ? span.to : end }, floor);
     }
 }
 
@@ -80,12 +82,23 @@ bool store_visibility_shows(const store_visibility *v, uint64_t seq)
     return seq != 0 && store_visibility_from(v, seq) == seq;
 }
 
+void store_visibility_filter_quote(const store_visibility *v, Mesh__Entry *entry)
+{
+    if (entry != NULL && entry->quote != NULL && entry->quote->seq <= v->erased_seq) {
+        const uint64_t seq = entry->quote->seq;
+        mesh__quote__init(entry->quote);
+        entry->quote->seq = seq;
+        entry->quote->closed = true;
+    }
+}
+
 /* ---- summaries ---- */
 
 /* Clients sort and count by the last entry, so a placeholder remains, as for a message that is deleted for the user.
  * An expired entry is a placeholder already. */
 static void filter_preview(const store_visibility *v, const store_chat *chat, Mesh__Entry *entry)
 {
+    store_visibility_filter_quote(v, entry);
     if (entry == NULL || store_visibility_shows(v, entry->seq) ||
         (entry->seq <= chat->expired_seq && entry->seq > v->cleared_seq)) {
         return;
@@ -111,10 +124,16 @@ void store_visibility_filter_summary(const store_chat *chat, const store_member 
     filter_preview(&v, chat, summary->last);
     filter_preview(&v, chat, summary->last_reply);
     filter_preview(&v, chat, summary->metadata_entry);
+    /* A new ID would find a group with its pins and metadata, but an empty direct chat. */
+    const uint64_t direct_from = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ? v.erased_seq : 0;
+    if (direct_from > 0 && chat->metadata_seq <= direct_from) {
+        summary->metadata = (char *)"";
+        summary->metadata_entry = NULL;
+    }
     /* A pin from before the user joined stays. It reveals only its seq, and counts toward the chat's limit. */
     size_t kept = 0;
     for (size_t i = 0; i < summary->n_pinned; i++) {
-        if (summary->pinned[i] > v.cleared_seq) {
+        if (summary->pinned[i] > mesh_max(v.cleared_seq, direct_from)) {
             summary->pinned[kept++] = summary->pinned[i];
         }
     }

@@ -21,6 +21,7 @@
 #include "store/apply/user/devices/key_directory.h"
 #include "store/apply/user/guest_mark.h"
 #include "store/apply/user/inbox/inbox_row.h"
+#include "store/apply/user/next_owner.h"
 #include "store/apply/user/presence/presence.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
@@ -160,6 +161,9 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
          * name must not stay on disk, so ask for a purge. */
         fsm->entry.needs_purge = fsm->entry.needs_purge || user->erasing != NULL;
         store_account_refuse_token(fsm->arena, user, attach->device, attach->token, answer);
+        return;
+    }
+    if (!store_next_owner_log_in(fsm, user, answer)) {
         return;
     }
     bool first = user->n_devices == 0;

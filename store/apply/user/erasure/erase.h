@@ -6,12 +6,14 @@
  * itself after crashes and slot moves.
  *
  * On the user's shard (erase_user.c), in this order:
- *   1. Tokens are revoked. Devices, status, settings, display name, password and profile are deleted.
+ *   1. Tokens are revoked, as by a logout. Devices, status, settings, display name, password and profile are deleted.
  *   2. Contacts are deleted, along with the names that the user gave them.
  *   3. Chats are notified, STORE_ERASE_CHATS at a time, and report back when they are done. Drafts are deleted.
  *   4. The chats with forwards of the user's messages are notified in the same way
  *      (store/apply/user/erasure/forwards.h).
- *   5. Inbox rows are deleted. The newest row stays, without content, to record the inbox's sequence number.
+ *   5. The chats and the state feed are prepared for the ID's next owner, and blocks are lifted
+ *      (store/apply/user/erasure/handover.h).
+ *   6. Inbox rows are deleted. The newest row stays, without content, to record the inbox's sequence number.
  *
  * On a chat's shard (store/apply/chat/erase_chat.c), the chat is unlisted if only the user runs it, and the user leaves
  * it. Then all entries that the chat has at that time are processed:

@@ -6,7 +6,6 @@
 #include "mesh/base/alloc.h"
 #include "mesh/base/num.h"
 #include "mesh/version.h"
-#include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
@@ -18,24 +17,15 @@
 #include "store/apply/user/devices/key_directory.h"
 #include "store/apply/user/erasure/erase.h"
 #include "store/apply/user/erasure/forwards.h"
+#include "store/apply/user/erasure/handover.h"
 #include "store/apply/user/followed.h"
 #include "store/apply/user/guest_mark.h"
+#include "store/apply/user/next_owner.h"
 #include "store/apply/user/presence/presence.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/state/state_feed.h"
 
 /* ---- batches ---- */
-
-/* Schedules the next batch for a later log entry. */
-static void schedule_next_batch(store_fsm *fsm, const store_user *user)
-{
-    Mesh__Marks marks = MESH__MARKS__INIT;
-    Mesh__Erasing erasing = MESH__ERASING__INIT;
-    erasing.number = user->erasing->number;
-    marks.to = user->id;
-    marks.erasing = &erasing;
-    store_chain_queue(fsm, &marks);
-}
 
 static void enter(store_user *user, store_erase_phase phase)
 {
@@ -66,7 +56,7 @@ static void drop_contacts(store_fsm *fsm, store_user *user)
     if (n < STORE_ERASE_CONTACTS) {
         enter(user, STORE_ERASE_IN_CHATS);
     }
-    schedule_next_batch(fsm, user);
+    store_next_owner_queue_step(fsm, user);
 }
 
 static void drop_draft_and_tags(store_fsm *fsm, store_user *user, const char *chat)
@@ -127,7 +117,31 @@ static void notify_chats(store_fsm *fsm, store_user *user)
     store_fsm_close_scan(fsm, &scan);
     if (n == 0 && user->erasing->unfinished_chats == 0) {
         enter(user, fsm->level >= STORE_GROUP_LEVEL_V2 ? STORE_ERASE_IN_FORWARDS : STORE_ERASE_IN_INBOX);
-        schedule_next_batch(fsm, user);
+        store_next_owner_queue_step(fsm, user);
+    }
+}
+
+static void advance(store_fsm *fsm, store_user *user, store_erase_phase phase)
+{
+    enter(user, phase);
+    store_next_owner_queue_step(fsm, user);
+}
+
+static void finish(store_fsm *fsm, store_user *user)
+{
+    enter(user, STORE_ERASE_DONE);
+    store_next_owner_on_erased(fsm, user);
+}
+
+/* The blocks, settings, keys and inbox of an ID that was reused before its handover may be the next owner's. */
+static void end_handover(store_fsm *fsm, store_user *user)
+{
+    user->erasing->handed_over = true;
+    if (user->erasing->was_reused) {
+        finish(fsm, user);
+    } else {
+        store_handover_reset_settings(fsm, user);
+        advance(fsm, user, STORE_ERASE_IN_BLOCKS);
     }
 }
 
@@ -148,15 +162,29 @@ static void run_batch(store_fsm *fsm, store_user *user)
         break;
     case STORE_ERASE_IN_FORWARDS:
         if (store_forwards_erase_step(fsm, user)) {
-            enter(user, STORE_ERASE_IN_INBOX);
-            schedule_next_batch(fsm, user);
+            advance(fsm, user, fsm->level >= STORE_GROUP_LEVEL_V2_1 ? STORE_ERASE_IN_HANDOVER : STORE_ERASE_IN_INBOX);
+        }
+        break;
+    case STORE_ERASE_IN_HANDOVER:
+        if (store_handover_step(fsm, user)) {
+            end_handover(fsm, user);
+        }
+        break;
+    case STORE_ERASE_IN_BLOCKS:
+        if (store_handover_conceal_step(fsm, user, STORE_STATE_PERSON)) {
+            advance(fsm, user, STORE_ERASE_IN_FORMER_CONTACTS);
+        }
+        break;
+    case STORE_ERASE_IN_FORMER_CONTACTS:
+        if (store_handover_conceal_step(fsm, user, STORE_STATE_CONTACT)) {
+            advance(fsm, user, STORE_ERASE_IN_INBOX);
         }
         break;
     case STORE_ERASE_IN_INBOX:
         if (store_keyring_erase_step(fsm, user->id) && store_inbox_drop(fsm, user, STORE_ERASE_INBOX)) {
-            enter(user, STORE_ERASE_DONE);
+            finish(fsm, user);
         } else {
-            schedule_next_batch(fsm, user);
+            store_next_owner_queue_step(fsm, user);
         }
         break;
     default:
@@ -241,7 +269,8 @@ static void begin(store_fsm *fsm, store_user *user, bool guests_inherit_last)
     *user->erasing = (store_erasing){ .number = mesh_max(fsm->stamp, before + 1), .phase = STORE_ERASE_IN_CONTACTS };
     user->erasing->guests_inherit_last = guests_inherit_last;
     store_revoked_tokens_free(user); /* the records of logouts name the user's devices */
-    store_revoked_tokens_add(user, &all, NULL, 0, fsm->stamp, fsm->level);
+    const uint64_t logged_out_ms = fsm->level >= STORE_GROUP_LEVEL_V2_1 ? fsm->stamp : 0;
+    store_revoked_tokens_add(user, &all, NULL, logged_out_ms, fsm->stamp, fsm->level);
     store_push_drop(fsm, user);
     store_key_directory_erase(fsm, user);
     store_user_drop_devices(user, fsm->rows);
@@ -278,7 +307,7 @@ void store_apply_erase(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
-    bool runs = user->erasing != NULL && user->erasing->phase != STORE_ERASE_DONE &&
+    bool runs = user->erasing != NULL && user->erasing->phase != STORE_ERASE_DONE && !user->erasing->was_reused &&
                 fsm->stamp < user->erasing->number + STORE_ERASE_RESTART_MS;
     if (!msg->erase->look && !runs && store_notice_budget_spent(fsm)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);

@@ -42,6 +42,7 @@ mesh_fault store_presence_contact(store_fsm *fsm, store_user *user, const Mesh__
     static char none[] = "";
     char *name = on ? set->name : none;
     item->changed = item->changed || on != was || strcmp(contact->name, name) != 0;
+    store_state_feed_reveal(item);
     contact->off = !on;
     contact->name = name;
     return FAULT_NONE;

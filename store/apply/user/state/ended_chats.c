@@ -33,6 +33,9 @@ static void update_feed(store_fsm *fsm, store_user *user, const char *chat, Stor
     /* The feed is ahead if the clearing has arrived before the row existed, or below level 16. */
     row->cleared_seq = mesh_max(row->cleared_seq, state->cleared_seq);
     const bool ended = has_ended(row);
+    if (!ended) {
+        store_state_feed_reveal(item);
+    }
     if ((bool)state->ended != ended) {
         state->ended = ended;
         item->changed = true;

@@ -143,6 +143,22 @@ void store_state_feed_touch_keys(store_fsm *fsm, store_user *user)
     }
 }
 
+void store_state_feed_conceal(store_fsm *fsm, store_user *user, store_state_item *item)
+{
+    item->row.concealed = item->changed = true;
+    /* The feed's head is the key of its last change, and must not fall when this item's change is deleted. */
+    store_state_item *settings = item->row.state_seq != 0 ? store_state_feed_settings(fsm, user) : NULL;
+    if (settings != NULL) {
+        settings->changed = true;
+    }
+}
+
+void store_state_feed_reveal(store_state_item *item)
+{
+    item->changed = item->changed || item->row.concealed;
+    item->row.concealed = false;
+}
+
 /* ---- blocked users and contacts ---- */
 
 static const char *person_name(char table, const char *person, char *out, size_t size)
@@ -213,9 +229,15 @@ static void save_item(store_fsm *fsm, store_state *state, store_state_item *item
         store_key_change(&key, user->slot, user->id, item->row.state_seq);
         store_rows_delete(fsm->rows, &key);
     }
-    item->row.state_seq = ++state->head;
-    store_key_change(&key, user->slot, user->id, item->row.state_seq);
-    store_rows_add(fsm->rows, &key, (mesh_slice){ (const uint8_t *)item->name, strlen(item->name) }, STORE_ROW_ONLY);
+    if (item->row.concealed) {
+        item->row.state_seq = 0;
+        item->changed = false; /* so that the leader does not send it */
+    } else {
+        item->row.state_seq = ++state->head;
+        store_key_change(&key, user->slot, user->id, item->row.state_seq);
+        const mesh_slice name = { (const uint8_t *)item->name, strlen(item->name) };
+        store_rows_add(fsm->rows, &key, name, STORE_ROW_ONLY);
+    }
     store_key_state(&key, user->slot, user->id, item->name);
     /* An uncached row cannot be read back until the write batch is committed. Cache the row if the user has stored
      * unread totals (store/apply/user/unread/totals.h), because updating the totals may read it before then. */

@@ -33,7 +33,7 @@ struct store_fsm;
 
 typedef struct store_state_item {
     struct store_state_item *next; /* the next item of the same user */
-    Mesh__StateItem row;           /* state_seq is 0 if the row does not exist yet */
+    Mesh__StateItem row;           /* state_seq is 0 if the row does not exist yet, or is concealed */
     bool changed;                  /* set this after changing `row` */
     char *name;
 } store_state_item;
@@ -59,6 +59,11 @@ store_state_item *store_state_feed_audience(struct store_fsm *fsm, store_user *u
 store_state_item *store_state_feed_status(struct store_fsm *fsm, store_user *user);
 /* Changes the item "keys", which has no content and only prompts the user's devices to send `keys.sync`. */
 void store_state_feed_touch_keys(struct store_fsm *fsm, store_user *user);
+
+/* Removes an erased user's item from the feed, because its name would tell the ID's next owner of a chat or a person.
+ * The row keeps its counters and can still change, but has no state_seq until it is revealed. */
+void store_state_feed_conceal(struct store_fsm *fsm, store_user *user, store_state_item *item);
+void store_state_feed_reveal(store_state_item *item);
 
 /* Builds the key of the row in which `user` keeps state about `person`. `table` is STORE_STATE_PERSON for a block, or
  * STORE_STATE_CONTACT for a contact. An empty `person` gives the prefix of all such rows. */

@@ -53,7 +53,7 @@ static Mesh__Marks *notice_with(mesh_arena *arena, const ProtobufCFieldDescripto
 /* The fields that make a notice a removal, by themselves or through its kind. */
 static const char removals[] =
     " block left_seq claim person erasing hidden_seq purge_step banned keys_drop keys_changed"
-    " restriction clears_history cleanup former_step ";
+    " restriction clears_history cleanup former_step handover ";
 
 TEST(an_append_has_the_level_and_the_purpose_of_its_notices_fields)
 {
