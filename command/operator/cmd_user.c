@@ -62,6 +62,7 @@ static int run(const char *what, const char *dir, const char *tenant, char *user
     Mesh__Revoke all = MESH__REVOKE__INIT;
     bool erases = strcmp(what, "erase") == 0;
     all.user = user;
+    all.logout = true;
     /* Revoke the tokens first, which closes the user's sessions. Erasure alone would leave the sessions open. */
     if (erases && cmd_revoke_tokens(dir, &all) != 0) {
         return 1;
@@ -95,7 +96,7 @@ int cmd_user_run(int argc, char **argv)
         .usage = "parley user export --user USER --to FILE | erase --user USER",
         .about = "Exports or erases a user's data.\n"
                  "export: write the user's messages, state, profile, devices, reports and votes to FILE as JSON lines\n"
-                 "erase: delete this data for all users; this cannot be undone",
+                 "erase: delete this data for all users, and from the user's devices; this cannot be undone",
         .options = options,
         .words = &what,
         .words_min = 1,

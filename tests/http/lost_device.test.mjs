@@ -140,3 +140,14 @@ test('account.logout takes the devices of its token, or all devices, off the lis
   await call(second, 'account.logout', { all: true });
   assert.deepEqual(await listed(), []);
 });
+
+test('an erasure logs out every device, and its ID cannot sign up again', async () => {
+  const [phone, tablet] = [await signUp('erased'), tokenOf('erased', 10)];
+  const session = await logIn(server, phone, 'phone');
+  await session.ping();
+  await call(key, 'user.erase', { user: 'erased' });
+  assert.equal(outcome(await session.ended()), 'logged_out');
+  assert.equal(await visit(tablet, 'tablet'), 'logged_out');
+  assert.equal(outcome(await call(tablet, 'chats')), 'logged_out');
+  assert.equal((await call(null, 'account.create', { user: 'erased', password })).name, 'conflict');
+});
