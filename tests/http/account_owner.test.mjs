@@ -38,6 +38,19 @@ test('a sign-up cannot take an ID that has chats, and the backend can give it to
   assert.equal((await enter('create', 'carol')).type, 'account');
 });
 
+test('the invite links of a deleted account end, and its reactivation does not bring them back', async () => {
+  const [host, guest] = [(await enter('create', 'host')).token, (await enter('create', 'visitor')).token];
+  await enter('create', 'heir');
+  const { chat } = await call(host, 'chat.create', { client_msg_id: randomUUID(), members: ['heir'] });
+  const { invite } = await call(host, 'chat.invite', { chat });
+  assert.equal((await call(guest, 'chat.peek', { invite })).chat, chat);
+  const join = () => call(guest, 'chat.join', { invite, client_msg_id: randomUUID() });
+  await call(host, 'account.delete', { password });
+  assert.equal((await join()).name, 'not_found');
+  await call(key, 'user.set', { user: 'host' });
+  assert.equal((await join()).name, 'not_found');
+});
+
 const MARKINGS = {
   'the backend': (user) => call(key, 'user.set', { user, guest: true }),
   "a guest's login": (user) => welcome(server.token(user, { rights: 'parley-guest' })),

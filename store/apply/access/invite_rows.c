@@ -12,10 +12,17 @@ bool store_invite_rows_may_create(const store_chat *chat, const store_member *me
     return member != NULL && store_permissions_manages(member) && store_permissions_may(chat, member, STORE_ADD);
 }
 
-static bool is_usable(const store_chat *chat, const Mesh__Invite *invite, uint64_t now_ms)
+static bool has_creator(const store_fsm *fsm, const store_chat *chat, const Mesh__Invite *invite)
+{
+    const store_member *creator = store_chat_member(chat, invite->creator);
+    return store_invite_rows_may_create(chat, creator) &&
+           (fsm->level < STORE_GROUP_LEVEL_V2_1 || creator->deleted_version % 2 == 0);
+}
+
+static bool is_usable(const store_fsm *fsm, const store_chat *chat, const Mesh__Invite *invite, uint64_t now_ms)
 {
     return (invite->until_ms == 0 || now_ms < invite->until_ms) && (invite->uses == 0 || invite->used < invite->uses) &&
-           (invite->admin || store_invite_rows_may_create(chat, store_chat_member(chat, invite->creator)));
+           (invite->admin || has_creator(fsm, chat, invite));
 }
 
 static const Mesh__InviteList *load_row(store_fsm *fsm, mesh_arena *arena, const store_chat *chat)
@@ -33,7 +40,7 @@ Mesh__InviteList *store_invite_rows_load(store_fsm *fsm, mesh_arena *arena, cons
     mesh__invite_list__init(list);
     list->invites = mesh_arena_alloc(arena, (n + 1) * sizeof *list->invites);
     for (size_t i = 0; i < n; i++) {
-        if (is_usable(chat, stored->invites[i], now_ms)) {
+        if (is_usable(fsm, chat, stored->invites[i], now_ms)) {
             list->invites[list->n_invites++] = stored->invites[i];
         }
     }

@@ -1,5 +1,6 @@
 /* One 'I' row per chat holds all its invite links as a Mesh__InviteList. A link is usable until it expires, is used up
- * or is revoked, and only while its creator may create links. */
+ * or is revoked, and only while its creator may create links. From level 17, the deletion of the creator's account ends
+ * it too. */
 #ifndef STORE_INVITE_ROWS_H
 #define STORE_INVITE_ROWS_H
 

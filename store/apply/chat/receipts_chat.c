@@ -464,6 +464,9 @@ void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks)
         store_chat_save_member(chat, member, fsm->rows);
     }
     if (marks->deleted_version > member->deleted_version) {
+        if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && member->deleted_version % 2 == 1) {
+            store_invite_rows_prune(fsm, chat); /* a reactivation does not bring the user's links back */
+        }
         member->deleted_version = marks->deleted_version;
         store_chat_save_member(chat, member, fsm->rows);
         store_succession_schedule(fsm, chat);

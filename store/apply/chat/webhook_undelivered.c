@@ -13,7 +13,7 @@
  * A user who is banned from the tenant is not reported. Only the user's shard knows of the ban, so from level 14 on the
  * check sends it a notice. That shard returns the notice unless the user is banned, and the chat then queues the event.
  * From level 15 on, the same holds if the user has blocked the message's author
- * (store/apply/user/state/block_policy.h).
+ * (store/apply/user/state/block_policy.h), and from level 17 on if the user's account is deleted.
  *
  * From level 16 on, a message that does not count gives way to the newest overdue one that does. The chat searches
  * backward to the first entry of the check (OverdueRange), after a notice from one of two sources:
@@ -32,6 +32,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/notice/notice.h"
 #include "store/apply/tenant/tenant_rows.h"
+#include "store/apply/user/account.h"
 #include "store/apply/user/bans/user_ban.h"
 #include "store/apply/user/state/block_policy.h"
 #include "store/apply/webhooks/webhook_queue.h"
@@ -204,6 +205,22 @@ static bool has_blocks(store_fsm *fsm, const char *id)
     return user->blocked_ever > 0;
 }
 
+/* Returns true if the user is banned or has deleted the account. The user must be on this shard. */
+static bool is_unreachable(store_fsm *fsm, const char *id)
+{
+    if (store_user_ban_applies(fsm, id)) {
+        return true;
+    }
+    store_user *user;
+    bool is_deleted = false;
+    if (fsm->level >= STORE_GROUP_LEVEL_V2_1 &&
+        (store_users_get(fsm->users, id, &user) != MESH_OK ||
+         store_account_is_deleted(fsm, fsm->arena, user, &is_deleted) != MESH_OK)) {
+        fsm->error = MESH_CORRUPT;
+    }
+    return is_deleted;
+}
+
 /* Returns the author of the message if a block could apply to it, and otherwise "". */
 static char *author_to_check(store_fsm *fsm, const store_chat *chat, const Mesh__HookNews *news)
 {
@@ -236,7 +253,7 @@ static void report_member(store_fsm *fsm, const store_chat *chat, const store_we
         question.author = author;
         question.overdue = keeps_range ? &range : NULL;
         store_notice_enqueue(fsm, &question);
-    } else if (!checks_bans || !store_user_ban_applies(fsm, news.user)) {
+    } else if (!checks_bans || !is_unreachable(fsm, news.user)) {
         queue_event(fsm, chat, hook, news);
     }
 }
@@ -392,7 +409,7 @@ void store_webhook_undelivered_apply_notice(store_fsm *fsm, const Mesh__Marks *m
 {
     if (marks->user[0] != '\0') {
         apply_to_chat(fsm, marks);
-    } else if (!store_user_ban_applies(fsm, marks->to)) {
+    } else if (!is_unreachable(fsm, marks->to)) {
         respond_to_chat(fsm, marks);
     }
 }

@@ -7,7 +7,8 @@
 store_fsm_handler store_apply_webhook_missed;
 /* Applies a notice with Marks.undelivered_seq, on the shard of the user or of the chat. */
 void store_webhook_undelivered_apply_notice(store_fsm *fsm, const Mesh__Marks *marks);
-/* Deletes the queued event of a user who was banned from the tenant. Does nothing below level 14. */
+/* Deletes the queued event of a user who was banned from the tenant, or has deleted the account. Does nothing below
+ * level 14. */
 void store_webhook_undelivered_withdraw(store_fsm *fsm, const char *chat, const char *user);
 
 /* For a HOOK_UNDELIVERED event, returns true if the user has since received the message or left the chat. */

@@ -85,7 +85,7 @@ void store_predict_notice_thread_request(store_prediction *p, const Mesh__Marks 
     }
 }
 
-/* The question whether the recipient of an overdue message is banned, or its response. */
+/* The question whether the recipient of an overdue message is banned or deleted, or its response. */
 void store_predict_notice_undelivered(store_prediction *p, const Mesh__Marks *marks)
 {
     const store_webhook *hook = store_webhook_queue_undelivered(p->fsm);
@@ -97,8 +97,10 @@ void store_predict_notice_undelivered(store_prediction *p, const Mesh__Marks *ma
     if (marks->user[0] == '\0') {
         store_key_user_ban(&key, slot, marks->to);
         store_prediction_row(p, &key);
-        const store_user *user = marks->author[0] != '\0' ? store_prediction_user(p, marks->to) : NULL;
-        if (user != NULL) {
+        store_key_person(&key, slot, marks->to);
+        store_prediction_row(p, &key);
+        const store_user *user = store_prediction_user(p, marks->to);
+        if (user != NULL && marks->author[0] != '\0') {
             store_predict_member_block(p, user);
         }
     } else if (hook != NULL && store_prediction_fits(marks->user)) {

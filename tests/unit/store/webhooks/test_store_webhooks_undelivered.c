@@ -382,7 +382,7 @@ TEST(check_continues_after_its_limit_of_threads)
     fixture_destroy(r);
 }
 
-/* ---- users who are banned from the tenant ---- */
+/* ---- users who are banned from the tenant, or have deleted their account ---- */
 
 static void ban_for(harness *r, const char *user, mesh_ms duration)
 {
@@ -440,6 +440,51 @@ TEST(ban_withdraws_a_queued_event)
     assert_null(fixture_find_webhook_job(r));
     fixture_send_direct(r, "ann", "bob", "after the ban");
     accept_event_for(r, "bob");
+    fixture_destroy(r);
+}
+
+static void set_account(harness *r, const char *user, const char *password)
+{
+    Mesh__UserAdd add = MESH__USER_ADD__INIT;
+    MESH_MSG(msg, USER_PUT, user_put, &add);
+    msg.key = add.user = fixture_qualify(r, user);
+    add.password = (char *)password;
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
+}
+
+static void delete_account(harness *r, const char *user)
+{
+    set_account(r, user, "hash");
+    Mesh__Revoke revoke = MESH__REVOKE__INIT;
+    MESH_MSG(msg, REVOKE, revoke, &revoke);
+    msg.key = revoke.user = fixture_qualify(r, user);
+    revoke.was = (char *)"hash";
+    revoke.gone = true;
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
+}
+
+TEST(deleted_account_is_reported_only_after_its_reactivation)
+{
+    harness *r = with_undelivered();
+    fixture_create(r, "ann", "g1", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
+    delete_account(r, "bob");
+    fixture_post_text(r, "ann", "g1", "after the deletion");
+    accept_event_for(r, "cat");
+    set_account(r, "bob", "");
+    fixture_post_text(r, "ann", "g1", "after the reactivation");
+    accept_event_for(r, "bob");
+    fixture_destroy(r);
+}
+
+TEST(deletion_of_an_account_withdraws_a_queued_event)
+{
+    harness *r = with_undelivered();
+    fixture_send_direct(r, "ann", "bob", "hi");
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
+    delete_account(r, "bob");
+    fixture_respond_webhook(r, job, false, "down");
+    fixture_sleep(r, MISSED_S * 1000);
+    assert_null(fixture_find_webhook_job(r));
     fixture_destroy(r);
 }
 
