@@ -1,6 +1,7 @@
 /* User erasure while stores crash and slots move. The erasure completes, and no replica keeps any of the user's
- * texts, or a forward of one. */
+ * texts, or a forward of one. The ID's next owner finds no chat, and receives the later messages. */
 #include "scenario.h"
+#include "store/kv/tables.h"
 
 #define CANARY "the quick brown canary"
 #define TEXTS 60
@@ -18,6 +19,26 @@ static void end(sim **s_p)
 {
     assert_string_equal(sim_violations(*s_p), "");
     sim_destroy(s_p);
+}
+
+static void reuse_id(sim *s, sim_client *bob, const char *group)
+{
+    const char *direct = scenario_acked(s, sim_send(bob, "ann", "in between"), 20000)->chat;
+    WITHIN(s, 20000, !sim_moving(s));
+    sim_client *heir = sim_next_owner(s, "ann");
+    sim_hello(heir, "edge1");
+    WITHIN(s, 20000, sim_live(heir));
+    assert_int_equal(heir->resync->n_chats, 0);
+    const char *chats[] = { direct, group };
+    for (size_t i = 0; i < 2; i++) {
+        const sim_op *history = sim_history(heir, chats[i], 0, 0, true, 10);
+        WITHIN(s, 20000, history->state != OP_WAITING);
+        assert_int_equal(history->code, FAULT_NOT_FOUND);
+    }
+    WITHIN(s, 20000, sim_leader_rows(s, 0, STORE_TABLE_OUTBOX) + sim_leader_rows(s, 1, STORE_TABLE_OUTBOX) == 0);
+    const uint64_t seq = scenario_acked(s, sim_send(bob, "ann", "later"), 20000)->seq;
+    WITHIN(s, 20000, sim_find(heir, direct, seq) != NULL);
+    assert_int_equal(heir->n_got, 1);
 }
 
 static void erase_while(uint64_t seed, bool dies, bool moves)
@@ -58,6 +79,7 @@ static void erase_while(uint64_t seed, bool dies, bool moves)
     WITHIN(s, 60000, sim_rows_with(s, CANARY) == 0);
     assert_true(sim_rows_with(s, "of bob's") >= 3);
     WITHIN(s, 5000, sim_find(bob, chat, 2) != NULL);
+    reuse_id(s, bob, chat);
     end(&s);
 }
 

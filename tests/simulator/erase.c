@@ -1,4 +1,5 @@
 /* Erases or bans a user as an operator's command does, and searches the rows for remaining data. */
+#include <stdio.h>
 #include <string.h>
 
 #include "store/apply/user/erasure/erase.h"
@@ -54,6 +55,22 @@ bool sim_erased(sim *s, const char *qid)
     const char *leader = sim_leader(s, sim_shard(s, qid));
     return leader && store_users_get(sim_store_at(s, leader)->fsm->users, qid, &user) == MESH_OK &&
            user->erasing != NULL && user->erasing->phase == STORE_ERASE_DONE;
+}
+
+sim_client *sim_next_owner(sim *s, const char *user)
+{
+    char qid[96];
+    snprintf(qid, sizeof qid, "default/%s", user);
+    store_user *erased;
+    const char *leader = sim_leader(s, sim_shard(s, qid));
+    const bool is_known = leader && store_users_get(sim_store_at(s, leader)->fsm->users, qid, &erased) == MESH_OK;
+    const int64_t issued_s = is_known ? (int64_t)(erased->revoked_ms / 1000 + 1) : 0;
+    if (issued_s * 1000 > sim_time(s).wall) { /* also after a fault has set the clock back */
+        sim_clock_jump(s, issued_s * 1000 - sim_time(s).wall);
+    }
+    sim_client *c = sim_client_new(s, user, "next");
+    c->issued_s = issued_s;
+    return c;
 }
 
 size_t sim_rows_with(sim *s, const char *text)

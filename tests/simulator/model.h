@@ -28,7 +28,8 @@
  *   has sent `thread.follow` for a thread, the model takes that user's position in it from the connected device.
  *
  * No row may contain a deleted or replaced text. Some runs then erase a user, or ban one with a clean-up, and scan
- * again. Most others delete a group.
+ * again. They reuse the erased ID, whose next owner must read no more than a new ID, and get all later messages. Most
+ * other runs delete a group.
  *
  * A user who leaves a chat and rejoins misses the edits and deletions made in between. For messages from before the
  * user last joined, the reference model therefore checks only that the user's devices received no text that the user
@@ -186,6 +187,10 @@ bool sim_model_has_ended(const model_chat *chat, size_t user);
 void sim_model_check_ended(const model *m, size_t user, const sim_client *c, const model_chat *chat);
 /* Has the owner delete a group, and checks for whom it ends. Afterwards the model is valid for no other check. */
 void sim_model_check_deletion(const model *m, model_chat *chat, bool forget);
+
+/* model_reuse.c: after the erasure of a user, logs in with that ID and compares it with a new one. Afterwards the model
+ * is valid for no other check. */
+void sim_model_check_reuse(const model *m, size_t erased);
 
 /* model_messages.c */
 void sim_model_check_inbox(const model *m, size_t user, const sim_client *c);

@@ -141,7 +141,7 @@ static void check_offline_devices(const model *m)
     }
 }
 
-/* Erases a user and scans the rows again. */
+/* Erases a user, scans the rows again, and reuses the ID. */
 static void check_erasure(const model *m, size_t user)
 {
     char qid[96];
@@ -159,6 +159,7 @@ static void check_erasure(const model *m, size_t user)
     sim_cold_recall_all(m->s);
     sim_model_erase(m, user);
     sim_model_check_rows(m, "after an erasure");
+    sim_model_check_reuse(m, user);
 }
 
 /* The result is in the future if a fault has set the clock back. */

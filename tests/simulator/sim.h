@@ -218,6 +218,8 @@ bool sim_erase(sim *s, const char *qid);
 /* Sends the user's leader a ban with `delete_messages`, or else lifts the ban. Returns false if there is no leader. */
 bool sim_ban_user(sim *s, const char *qid, bool on);
 bool sim_erased(sim *s, const char *qid);
+/* After sim_erased: returns a new, offline device of the user, whose token is newer than the erasure. */
+sim_client *sim_next_owner(sim *s, const char *user);
 /* Advances the wall clock by `days`; a client's token lasts four days from its hello. After this call, a resync of an
  * existing client no longer counts as a violation. */
 void sim_age(sim *s, unsigned days);
@@ -298,6 +300,7 @@ struct sim_client { /* Tests may read all fields, but may write only `codec` and
     bool sticky;                     /* reconnect only to the same edge, instead of any running edge */
     bool stay_away;                  /* do not reconnect */
     bool app;                        /* the token has the claim `app` */
+    int64_t issued_s;                /* the token's `iat`; 0 for a time before the simulation */
     bool held_back;                  /* sim_settle does not connect this client */
     bool mute;                       /* does not ack */
     bool uncounted;                  /* hellos omit the attempt number that orders a device's connections */

@@ -32,9 +32,10 @@ static void put_token(const sim_client *c, mesh_buf *out)
 {
     static const char head[] = "{\"alg\":\"HS256\",\"typ\":\"JWT\"}";
     char claims[256];
+    const long long issued_s = c->issued_s != 0 ? c->issued_s : SIM_WALL_MS / 1000 - 60;
     snprintf(claims, sizeof claims, "{\"exp\":%lld,\"iat\":%lld,\"sub\":\"%s\",\"tenant\":\"%s\"%s}",
-             sim_time(c->s).wall / 1000 + 360000LL, SIM_WALL_MS / 1000 - 60LL, c->user,
-             c->tenant ? c->tenant : "default", c->app ? ",\"app\":true" : "");
+             sim_time(c->s).wall / 1000 + 360000LL, issued_s, c->user, c->tenant ? c->tenant : "default",
+             c->app ? ",\"app\":true" : "");
     base64(head, strlen(head), out);
     mesh_buf_puts(out, ".");
     base64(claims, strlen(claims), out);
