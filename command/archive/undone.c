@@ -241,6 +241,13 @@ static void note_ban_set(const note *n, const Mesh__Msg *msg)
     if (!has_chat(n) || (set->off && n->at == 0 && previous_row(n, &key, &mesh__ban__descriptor) == NULL)) {
         return;
     }
+    if (set->ban_id[0] != '\0') { /* the restored chat may lack the request that it names */
+        put_line(n,
+                 json_pack("{ss ss ss}", "chat", mesh_qid_bare(n->key), "user", mesh_qid_bare(set->ban->user), "manual",
+                           "The user's messages from before a ban were deleted. If the user is still banned, "
+                           "repeat the ban with delete_messages. Otherwise, delete them with message.delete."));
+        return;
+    }
     put_chat_request(n, "chat.ban",
                      json_pack("{ss so* so* so* so*}", "user", mesh_qid_bare(set->ban->user), "until_ms",
                                number(set->ban->until_ms), "mute", flag(set->ban->mute), "delete_messages",

@@ -32,6 +32,7 @@ static const struct feature {
     { "remove_reactions", 0 },
     { "forget", 0 },
     { "devices", 0 },
+    { "ban_id", 0 },
     /* clang-format on */
 };
 #define FEATURES (sizeof table / sizeof *table)

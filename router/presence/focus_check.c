@@ -156,7 +156,8 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
     const Mesh__ChatEdit *edit = router_message_types_chat_edit(msg);
     const Mesh__BanSet *set = msg->body_case == MESH__MSG__BODY_BAN_SET ? msg->ban_set : NULL;
     Mesh__ChatEdit removal = MESH__CHAT_EDIT__INIT;
-    if (set != NULL && set->ban != NULL && !set->off) { /* a ban or mute takes effect like a removal */
+    /* A ban or mute takes effect like a removal. */
+    if (set != NULL && set->ban != NULL && !set->off && set->ban_id[0] == '\0') {
         removal.chat = set->chat;
         removal.op = MESH__EDIT_OP__EDIT_REMOVE;
         removal.members = &set->ban->user;

@@ -149,7 +149,8 @@ bool store_validate_ban_set(const Mesh__Msg *msg)
 {
     const Mesh__BanSet *m = msg->ban_set;
     return user_and_chat(msg->key, m->user, m->chat) && request_id(m->client_msg_id) &&
-           short_string(m->user_name, NAME_MAX_BYTES) && m->ban != NULL && users_of(&m->ban->user, 1, m->user);
+           short_string(m->user_name, NAME_MAX_BYTES) && m->ban != NULL && users_of(&m->ban->user, 1, m->user) &&
+           (m->ban_id[0] == '\0' || (request_id(m->ban_id) && m->delete_messages && !m->off));
 }
 
 bool store_validate_bans(const Mesh__Msg *msg)

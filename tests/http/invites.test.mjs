@@ -73,6 +73,35 @@ for (const channel of [false, true]) {
     await fails('not_found', /./, 'eve', 'chat.peek', { invite });
     assert.ok(!server.log.includes(invite.slice(-32)), 'the secret is not logged');
   });
+
+  test(`in a ${channel ? 'channel' : 'group'}, ban_id deletes the messages before that ban, and changes no ban`, async () => {
+    const { chat } = await ok('ann', 'chat.create', { name: 'Lunch', channel, members: ['bob', 'cat'] });
+    await ok('ann', 'chat.rules', { chat, post: 'member' });
+    await ok('ann', 'chat.role', { chat, user: 'cat', role: 'admin' });
+    const bans = async () => (await ok('ann', 'chat.bans', { chat })).bans ?? [];
+    const isDeleted = async ({ seq }) =>
+      (await ok('ann', 'history', { chat })).messages.some((m) => m.seq === seq && m.deleted);
+    const mute = { chat, user: 'bob', mute: true };
+    const deletion = (ban_id) => ({ ...mute, ban_id, delete_messages: true });
+    const sent = [];
+    for (const client_msg_id of ['first', 'second']) {
+      sent.push(await ok('bob', 'send', { chat, body: `before the ${client_msg_id} mute` }));
+      await ok('cat', 'chat.ban', { ...mute, client_msg_id });
+      await ok('ann', 'chat.ban', { ...mute, off: true });
+    }
+    await fails('not_found', /./, 'cat', 'chat.ban', deletion('third'));
+    await fails('not_found', /./, 'ann', 'chat.ban', deletion('first'));
+    await fails('conflict', /./, 'cat', 'chat.ban', { ...deletion('first'), user: 'eve' });
+
+    await ok('cat', 'chat.ban', deletion('first'));
+    await until('the first message is deleted', () => isDeleted(sent[0]));
+    assert.deepEqual([await isDeleted(sent[1]), await bans()], [false, []]);
+
+    await ok('ann', 'chat.ban', { chat, user: 'bob' });
+    await ok('cat', 'chat.ban', deletion('second'));
+    await until('the second message is deleted', () => isDeleted(sent[1]));
+    assert.deepEqual(await bans(), [{ user: 'bob', by: 'ann' }]);
+  });
 }
 
 test('edge.grow_groups turns the rule grow on in new groups that can become channels', async () => {
@@ -109,6 +138,8 @@ test('invalid fields are named in the error', async () => {
     ['chat.invites', { chat: 'a b' }, /^chat:/],
     ['chat.ban', { chat, user: 'a b' }, /^user:/],
     ['chat.ban', { chat, user: 'bob', off: true, delete_messages: true }, /^off:/],
+    ['chat.ban', { chat, user: 'bob', ban_id: 'ban' }, /^ban_id:/],
+    ['chat.ban', { chat, user: 'bob', ban_id: 'a b', delete_messages: true }, /^ban_id:/],
     ['chat.bans', { chat, limit: 201 }, /^limit:/],
   ];
   for (const [type, fields, message] of cases) await fails('invalid', message, 'ann', type, fields);

@@ -26,7 +26,7 @@ const LISTED = {
   'chat.remove': { fields: 'members', sample: () => ({ chat, members: ['bob'] }) },
   'chat.leave': { fields: '', sample: () => ({ as: 'cat', chat }), lines: 'chat.remove' },
   'chat.answer': { fields: 'verdict', sample: () => ({ as: 'dan', chat, verdict: 'decline' }), lines: 'chat.remove' },
-  'chat.ban': { fields: 'user until_ms mute off delete_messages', sample: () => ({ chat, user: 'eve' }) },
+  'chat.ban': { fields: 'user until_ms mute off delete_messages ban_id', sample: () => ({ chat, user: 'eve' }) },
   'chat.rules': {
     fields: `add rename pin post locks keep_days join read grow slow_s no_slow notify list_subscribers disappear_s
       no_disappear encrypted mention_all listed`,

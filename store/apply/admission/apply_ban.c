@@ -17,6 +17,8 @@
 #include "store/apply/model/admin.h"
 #include "store/apply/notice/notice.h"
 
+static char none[] = "";
+
 /* Returns true if the requester's role is high enough to ban the target. The rule is the same as for removing a
  * member: the owner cannot be banned, and only the owner may ban an admin. */
 static bool outranks(const store_chat *chat, const Mesh__BanSet *set)
@@ -132,34 +134,64 @@ static bool impose(store_fsm *fsm, store_chat *chat, const Mesh__Msg *request, b
     store_bans_put(fsm, chat, &ban);
     store_invite_rows_prune(fsm, chat);
     if (deletes) {
-        store_erase_chat_delete_messages(fsm, chat, ban.user, set->user);
+        store_erase_chat_delete_messages(fsm, chat, ban.user, set->user, chat->head_seq);
     }
     return true;
 }
 
+static uint64_t hash_of(store_fsm *fsm, Mesh__BanSet content)
+{
+    content.expired = false;
+    content.user_name = none;
+    return store_entry_dedupe_hash(fsm, MESH__MSG__BODY_BAN_SET, &content);
+}
+
+/* Deletes what the ban set->ban_id would have deleted with delete_messages. That ban may since have been lifted or
+ * replaced, so its dedupe row is the evidence of it, and has the chat's last seq at that time. */
+static void delete_for_earlier_ban(store_fsm *fsm, store_chat *chat, const Mesh__BanSet *set, uint64_t hash,
+                                   Mesh__Msg *answer)
+{
+    Mesh__BanSet earlier = *set;
+    earlier.client_msg_id = set->ban_id;
+    earlier.ban_id = none;
+    earlier.delete_messages = false;
+    if (!store_entry_dedupe_check(fsm, set->chat, set->user, set->ban_id, hash_of(fsm, earlier), answer)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
+    }
+    if (answer->body_case != MESH__MSG__BODY_SENT) {
+        return;
+    }
+    store_erase_chat_delete_messages(fsm, chat, set->ban->user, set->user, answer->sent->seq);
+    store_entry_respond_head(fsm, chat, set->client_msg_id, answer);
+    if (answer->body_case == MESH__MSG__BODY_SENT) {
+        answer->sent->dup = false;
+        store_entry_dedupe_save(fsm, set->chat, set->user, set->client_msg_id, hash, answer->sent->seq);
+    }
+}
+
 void store_apply_ban(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
-    static char none[] = "";
     const Mesh__BanSet *set = msg->ban_set;
     if (store_notice_budget_spent(fsm)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
         return;
     }
     store_chat *chat = store_moderator_chat(fsm, fsm->arena, set->chat, set->user, answer);
-    Mesh__BanSet content = *set;
-    content.expired = false;
-    content.user_name = none;
-    uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
+    uint64_t hash = hash_of(fsm, *set);
     if (chat == NULL || store_entry_dedupe_check(fsm, set->chat, set->user, set->client_msg_id, hash, answer)) {
         return;
     }
-    if (set->expired) {
+    if (set->expired && set->ban_id[0] == '\0') {
         store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
         answer->fault->detail = mesh_arena_strdup(fsm->arena, FAULT_DETAIL_PAST);
         return;
     }
     if (!may_set(fsm, chat, set)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
+        return;
+    }
+    if (set->ban_id[0] != '\0') {
+        delete_for_earlier_ban(fsm, chat, set, hash, answer);
         return;
     }
     if (weakens_ban(fsm, chat, set->ban)) {

@@ -134,10 +134,12 @@ static bool allow(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, reque
     if (!present) {
         return true; /* the handler rejects the request without revealing the chat or its bans */
     }
-    return msg->body_case == MESH__MSG__BODY_BAN_SET
-               ? store_apply_ban_allow_change(arena, chat, by,
-                                              store_bans_current(fsm, chat, msg->ban_set->ban->user, now_ms), answer)
-               : store_bans_allow_write(fsm, arena, chat, r.user, now_ms, answer);
+    if (msg->body_case != MESH__MSG__BODY_BAN_SET) {
+        return store_bans_allow_write(fsm, arena, chat, r.user, now_ms, answer);
+    }
+    const Mesh__BanSet *set = msg->ban_set;
+    return set->ban_id[0] != '\0' || /* such a request changes no ban */
+           store_apply_ban_allow_change(arena, chat, by, store_bans_current(fsm, chat, set->ban->user, now_ms), answer);
 }
 
 bool store_restrictions_allow(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms,

@@ -322,14 +322,14 @@ static void expect_deletion(store_fsm *fsm, const store_chat *chat, const char *
     store_fsm_close_scan(fsm, &scan);
 }
 
-void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, char *user, char *by)
+void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, char *user, char *by, uint64_t upto)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     Mesh__Erasing at = MESH__ERASING__INIT;
     marks.to = chat->id;
     marks.user = user;
     at.by = by;
-    at.upto = chat->head_seq;
+    at.upto = upto;
     expect_deletion(fsm, chat, user);
     /* Queue the first step instead of running it now. A step finds messages with an iterator, which does not see the
      * rows written by the current log entry. */

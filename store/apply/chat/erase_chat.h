@@ -10,9 +10,9 @@ void store_erase_chat_apply_notice(store_fsm *fsm, const Mesh__Marks *marks);
  * this chat, tells it to continue with the others. The notice itself is repeated until the row is repaired. */
 void store_erase_chat_postpone(store_fsm *fsm, const Mesh__Marks *marks);
 
-/* Starts deleting all messages that the user has sent to the chat so far, on behalf of the moderator `by`. The work
- * runs in later log entries, and counts toward the same limits per log entry as user erasure. */
-void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, char *user, char *by);
+/* Starts deleting the user's messages in the chat up to the seq `upto`, on behalf of the moderator `by`. The work runs
+ * in later log entries, and counts toward the same limits per log entry as user erasure. */
+void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, char *user, char *by, uint64_t upto);
 
 /* Runs the deferred erasure work. Call it after all messages of a log entry, and before appending to the inboxes. */
 void store_erase_chat_settle(store_fsm *fsm);

@@ -143,7 +143,7 @@ EDGE_TEST(login_reads_the_missing_state)
                            "\"features\":[\"state\",\"edits\",\"requests\",\"channels\",\"events\",\"streams\","
                            "\"previews\",\"backlog\",\"deflate\",\"pipelining\",\"push_secret\",\"threads\","
                            "\"search_filters\",\"active_threads\",\"unread_seq\",\"polls\",\"browse\",\"clear\","
-                           "\"remove_reactions\",\"forget\",\"devices\"]"));
+                           "\"remove_reactions\",\"forget\",\"devices\",\"ban_id\"]"));
     page(w, reads_after(w, 4), (change[]){ { 5, "default/a", 1 } }, 1, 5, false);
     assert_string_equal(read_output(w, id), state_text(5, ",\"chats\":[{\"chat\":\"a\",\"read_seq\":1}]"));
     assert_mesh_idle(w);
