@@ -76,7 +76,9 @@ export class Mutations {
   #stalled = new WeakSet();
   /** @type {Map<OutboxItem, (() => void)[]>} Follower -> the cancel() calls that wait for its response. */
   #cancelling = new Map();
-  /** @type {Promise<unknown> | undefined} Set while an item waits for the IDs of its targets. */
+  /** @type {Set<OutboxItem>} The items that are not in the outbox yet. */
+  #storing = new Set();
+  /** @type {Promise<unknown> | undefined} Set while an item waits for the lookup of stored messages. */
   #identifying;
   #areFollowersPaused = false;
   #lastItem = 0;
@@ -240,7 +242,9 @@ export class Mutations {
       item.clearEra = era();
       item.fields = { ...item.fields, seq: newestSeq(cache.get(item.fields.chat), this.items, threads?.list) };
     }
-    const identifying = this.#identify(item);
+    const added = [item];
+    this.#storing.add(item);
+    const identifying = this.#splitBan(item, added) ?? this.#identify(item);
     if (identifying) await identifying;
     if (item.type === 'read' || item.type === 'chat.clear') item.count = await this.#countAt(item);
     const chat = item.type === 'read' ? this.#context.cache.get(item.fields.chat) : undefined;
@@ -248,8 +252,9 @@ export class Mutations {
     // client only of posts after that seq.
     if (chat?.channel) item.fields = { ...item.fields, known: Math.max(item.fields.seq, chat.last?.seq ?? 0) };
     if (this.#tracksTried(item)) item.tried = this.#context.isOnline() && this.#isUnhindered(item);
-    await this.#context.persist({ put: [...rows, rowOf(item, item)] });
-    const replaced = this.outbox.put(item);
+    await this.#context.persist({ put: [...rows, ...added.map((one) => rowOf(one, one))] });
+    this.#storing.delete(item);
+    const replaced = added.flatMap((one) => this.outbox.put(one));
     if (replaced.length > 0) await this.#context.persist({ put: replaced.map((one) => rowOf(one)) });
     for (const one of replaced) this.#settle(one, ({ done }) => done({ type: 'done' }));
     this.#touch(item);
@@ -257,22 +262,48 @@ export class Mutations {
   }
 
   /**
-   * Adds the IDs of the messages that the item names. Later items wait too, so that the outbox keeps the order of calls.
-   * @param {OutboxItem} item
+   * A ban is urgent, but must not delete the source of an earlier forward. Its deletion then becomes a second item,
+   * which waits. Returns nothing if there is no such risk.
+   * @param {OutboxItem} item @param {OutboxItem[]} added Receives the second item.
    */
+  #splitBan(item, added) {
+    const { deleteMessages, ...ban } = item.fields;
+    if (item.type !== 'chat.ban' || !deleteMessages || ban.banId) return;
+    const sources = [...this.items, ...this.#storing]
+      .filter(({ fields, sent, error }) => fields.forward?.chat === ban.chat && !sent && !error)
+      .map(({ fields }) => fields.forward);
+    if (sources.length === 0) return;
+    const fields = { ...item.fields, banId: item.id };
+    const deletion = { ...item, id: this.#context.newMessageId(), n: ++this.#lastItem, fields };
+    return this.#lookUp(sources, (stored) => {
+      if (stored.filter(({ sender }) => sender !== ban.user).length === sources.length) return;
+      item.fields = ban;
+      added.push(deletion);
+    });
+  }
+
+  /** Adds the IDs of the messages that the item names. @param {OutboxItem} item */
   #identify(item) {
-    const { cache, messages, era } = this.#context;
+    const { cache, era } = this.#context;
     const targets = targetsOf(item.type, item.fields, cache);
     if (targets.length === 0) return this.#identifying;
     const cursorEra = era(); // a resync may change it during the lookup
     const lasts = targets.map(({ chat }) => cache.get(chat)?.last);
-    const lookups = Promise.all([messages.get(targets).catch(() => []), this.#identifying]);
-    const done = lookups.then(([stored]) => {
+    return this.#lookUp(targets, (stored) => {
       // A reply stands for its thread, but the server can follow only a root.
       const thread = item.type === 'thread.follow' && stored[0]?.thread;
       if (thread) item.fields = { ...item.fields, thread };
       item.fields = identified(item.fields, targets, thread ? [] : [...stored, ...lasts], cursorEra);
     });
+  }
+
+  /**
+   * Reads stored messages for a new item. Later items wait too, so that the outbox keeps the order of calls.
+   * @param {import('./protocol.js').MessageAt[]} targets @param {(stored: Message[]) => void} use
+   */
+  #lookUp(targets, use) {
+    const lookups = Promise.all([this.#context.messages.get(targets).catch(() => []), this.#identifying]);
+    const done = lookups.then(([stored]) => use(stored));
     this.#identifying = done;
     // This runs before the waiting items resume. They do so ahead of any new call.
     done.then(() => {

@@ -81,9 +81,9 @@ function waitingOf(items) {
   const waiting = new Set();
   for (const item of items) {
     if (item.sent || item.error) continue;
-    const { chat, seq, forward } = item.fields;
-    const removed =
-      item.type === 'message.delete' ? `${chat} ${seq}` : (item.type === 'chat.clear' || endsChat(item)) && chat;
+    const { chat, seq, forward, banId } = item.fields;
+    const removesMany = item.type === 'chat.clear' || endsChat(item) || banId;
+    const removed = item.type === 'message.delete' ? `${chat} ${seq}` : removesMany && chat;
     if (needed.has(removed)) waiting.add(item);
     if (forward) needed.add(forward.chat).add(`${forward.chat} ${forward.seq}`);
     if (endsChat(item)) needed.add(chat);

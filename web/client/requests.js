@@ -36,8 +36,9 @@ const DOWNLOAD_MS = 10000; // the time to allow for a large response, whose prog
 const FEW_CHATS = 4; // `heads` for more chats has a large response
 const INTERRUPTED = { type: 'error', name: 'unavailable', retry: 'same' }; // ends a follower when the connection is lost
 
-/** Returns the request's field that a server without the feature `forget` would ignore. @param {Frame} frame */
-const newFieldOf = ({ changed, forget }) => (changed?.length ? 'changed' : forget && 'forget');
+/** Returns the request's field that an older server would ignore. @param {Frame} frame */
+const newFieldOf = ({ changed, forget, banId }) =>
+  (changed?.length && 'changed') || (forget && 'forget') || (banId && 'ban_id');
 
 /** @param {Request} request */
 const needsWelcome = ({ frame, bytes }) =>
@@ -186,7 +187,7 @@ export class Requests {
         continue;
       }
       const field = newFieldOf(request.frame);
-      if (field && !this.features.includes('forget')) {
+      if (field && !this.features.includes(field === 'changed' ? 'forget' : field)) {
         const message = `the server does not support the field ${field}; upgrade it, and run \`parley cluster finalize\``;
         this.#refuse(request, message, { name: 'unsupported', code: 303 });
         continue;

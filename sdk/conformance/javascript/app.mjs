@@ -180,6 +180,8 @@ export class App {
       delete_chat: () => client.deleteChat(chat, { forget: args.forget }),
       add_members: () => client.addMembers(chat, args.members),
       remove_members: () => client.removeMembers(chat, args.members),
+      ban: () =>
+        args.off ? client.unban(chat, args.user) : client.ban(chat, args.user, { deleteMessages: args.deleteMessages }),
       end_timer: () => client.setRules(chat, { disappearS: 0 }),
       stream: () => client.stream({ chat }, [args.text]),
       history: () => client.history(chat, options),

@@ -353,6 +353,8 @@ class App {
         await client.enqueue(ChatAddRequest.fromJson(args));
       case 'remove_members':
         await client.enqueue(ChatRemoveRequest.fromJson(args));
+      case 'ban':
+        await client.enqueue(ChatBanRequest.fromJson(args));
       case 'end_timer':
         await client.enqueue(ChatRulesRequest(chat: chat, noDisappear: true));
       case 'flush':

@@ -170,6 +170,7 @@ private class App(
             "delete_chat" -> client.enqueue(ChatDeleteRequest(args))
             "add_members" -> client.enqueue(ChatAddRequest(args))
             "remove_members" -> client.enqueue(ChatRemoveRequest(args))
+            "ban" -> client.enqueue(ChatBanRequest(args))
             "end_timer" -> client.enqueue(ChatRulesRequest(chat = chat, noDisappear = true))
             "flush" -> client.flush()
             "has_key_file" -> return jsonOf("exists" to ParleyClient.hasKeyFile(storage, world?.crypto?.keyFile))

@@ -253,6 +253,7 @@ private final class App {
     case "delete_chat": try await client.enqueue(ChatDeleteRequest(json: args))
     case "add_members": try await client.enqueue(ChatAddRequest(json: args))
     case "remove_members": try await client.enqueue(ChatRemoveRequest(json: args))
+    case "ban": try await client.enqueue(ChatBanRequest(json: args))
     case "end_timer": try await client.enqueue(ChatRulesRequest(chat: chat, noDisappear: true))
     case "flush": try await client.flush()
     case "has_key_file":

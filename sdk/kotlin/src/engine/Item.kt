@@ -116,7 +116,8 @@ internal fun waitingAmong(open: List<Item>): Set<Item> {
     for (item in open) {
         val chat = item.frame.string("chat")
         if (item.type == "message.delete" && "$chat ${item.seq}" in needed) waiting += item
-        if ((item.type == "chat.clear" || item.endsChat) && chat in needed) waiting += item
+        val removesMany = item.type == "chat.clear" || item.endsChat || "ban_id" in item.frame
+        if (removesMany && chat in needed) waiting += item
         if (item.endsChat) needed += chat
         val source = item.frame.childOrNull("forward") ?: continue
         needed += source.string("chat")

@@ -90,8 +90,10 @@ internal class Outbox(
     ) {
         val reads = request.type == "read" || request.type == "chat.clear"
         val count = if (reads) cache.target(request.json)?.countAt(request.json.long("seq")) else null
+        val frame = frameOf(request)
+        val delaysDeletion = endangersForward(frame)
         val item = newItem(
-            frameOf(request),
+            if (delaysDeletion) frame.patch("delete_messages" to null) else frame,
             "keeps_mentions" to keepsMentions,
             "read_count" to count,
             "shared" to shared,
@@ -116,6 +118,26 @@ internal class Outbox(
             item.replies += old.replies
             remove(old)
         }
+        items += item
+        save(item)
+        if (delaysDeletion) addDeletion(item)
+    }
+
+    /** Whether [frame] is a ban that may delete the source of an unsent forward. */
+    private fun endangersForward(frame: Json): Boolean {
+        if (frame.string("type") != "chat.ban" || !frame.bool("delete_messages") || "ban_id" in frame) return false
+        val chat = frame.string("chat")
+        val sources = items.filter { it.isOpen }.mapNotNull { it.frame.childOrNull("forward") }
+        return sources.filter { it.string("chat") == chat }.any { source ->
+            val message = cache[chat]?.timeline?.get(source.long("seq"))
+            message == null || message.sender == frame.string("user")
+        }
+    }
+
+    /** A ban is urgent, so only this second request waits for the forward. */
+    private fun addDeletion(ban: Item) {
+        val id = newMessageId(context.serverMs)
+        val item = newItem(ban.frame.patch("client_msg_id" to id, "ban_id" to ban.id, "delete_messages" to true))
         items += item
         save(item)
     }

@@ -68,12 +68,14 @@ internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val d
     /** Such a message fails instead of being retried, because its predecessor may be rejected. */
     val follows = frame["predecessor"] != null
 
-    /** The request's field that a server without the feature `forget` would ignore. */
+    /** The request's field that an older server would ignore. */
     val newField = when {
         !(frame["changed"] as? List<*>).isNullOrEmpty() -> "changed"
         frame.bool("forget") -> "forget"
+        "ban_id" in frame -> "ban_id"
         else -> null
     }
+    val feature = if (newField == "changed") "forget" else newField
     val isSlow = frame["type"] in SLOW_RESPONSE || (frame["chats"] as? List<*>).orEmpty().size > FEW_CHATS
 }
 
@@ -231,7 +233,7 @@ internal class Requests(
 
             limit in 1..<size -> ClientException(ErrorKind.TOO_BIG, "the request has $size bytes; the limit is $limit")
 
-            call.newField != null && features?.contains("forget") == false -> ClientException(
+            call.feature != null && features?.contains(call.feature) == false -> ClientException(
                 ErrorKind.UNSUPPORTED,
                 "the server does not support the field ${call.newField}; upgrade it, and run `parley cluster finalize`",
             )

@@ -129,6 +129,8 @@ final class Outbox {
     List<StoredFile> files = const [],
   }) {
     final frame = frameOf(request);
+    final delaysDeletion = _endangersForward(frame);
+    if (delaysDeletion) frame.remove('delete_messages');
     final item = Item(++_requests.lastItem, {
       'frame': frame,
       'keeps_mentions': keepsMentions,
@@ -157,6 +159,26 @@ final class Outbox {
       item.replies.addAll(old.replies);
       _remove(old);
     }
+    _items.add(item);
+    _save(item, item);
+    if (delaysDeletion) _addDeletion(item);
+  }
+
+  /// Whether [frame] is a ban that may delete the source of an unsent forward.
+  bool _endangersForward(Json frame) {
+    if (frame['type'] != 'chat.ban' || frame['delete_messages'] != true || frame['ban_id'] != null) return false;
+    final sources = open.map((item) => item.frame['forward']).whereType<Json>().map(MessageAt.fromJson);
+    return sources.where((source) => source.chat == frame['chat']).any((source) {
+      final message = _cache[source.chat]?.timeline[source.seq];
+      return message == null || message.sender == frame['user'];
+    });
+  }
+
+  /// A ban is urgent, so only this second request waits for the forward.
+  void _addDeletion(Item ban) {
+    final id = newMessageId(_context.serverMs);
+    final frame = <String, Object?>{...ban.frame, 'client_msg_id': id, 'ban_id': ban.id, 'delete_messages': true};
+    final item = Item(++_requests.lastItem, {'frame': frame}, _context.serverMs);
     _items.add(item);
     _save(item, item);
   }

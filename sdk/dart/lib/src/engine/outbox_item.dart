@@ -119,7 +119,8 @@ Set<Item> waitingAmong(Iterable<Item> open) {
   for (final item in open) {
     final chat = item.frame['chat'];
     if (item.type == 'message.delete' && needed.contains((chat, item.seq))) waiting.add(item);
-    if ((item.type == 'chat.clear' || item.endsChat) && needed.contains(chat)) waiting.add(item);
+    final removesMany = item.type == 'chat.clear' || item.endsChat || item.frame['ban_id'] != null;
+    if (removesMany && needed.contains(chat)) waiting.add(item);
     if (item.endsChat) needed.add(chat);
     if (item.frame['forward'] case final Json source) needed.addAll([source['chat'], (source['chat'], source['seq'])]);
   }

@@ -77,12 +77,14 @@ final class Call {
   /// Such a message fails instead of being retried, because its predecessor may be rejected.
   bool get _follows => _frame['predecessor'] != null;
 
-  /// The request's field that a server without the feature `forget` would ignore.
+  /// The request's field that an older server would ignore.
   String? get _newField => switch (_frame) {
     {'changed': [_, ...]} => 'changed',
     {'forget': true} => 'forget',
+    {'ban_id': String()} => 'ban_id',
     _ => null,
   };
+  String? get _feature => _newField == 'changed' ? 'forget' : _newField;
   bool get _isSlow => slowResponse.contains(_frame['type']) || (_frame['chats'] as List? ?? []).length > _fewChats;
 }
 
@@ -261,7 +263,7 @@ final class Requests {
     if (_limits?.frameBytes case final limit? when limit > 0 && call._bytes > limit) {
       return ClientException(ErrorKind.tooBig, 'the request has ${call._bytes} bytes; the limit is $limit');
     }
-    if (call._newField case final field? when _features?.contains('forget') == false) {
+    if (call._newField case final field? when _features?.contains(call._feature) == false) {
       final message = 'the server does not support the field $field; upgrade it, and run `parley cluster finalize`';
       return ClientException(ErrorKind.unsupported, message);
     }

@@ -103,7 +103,9 @@ final class Outbox {
     _ frame: JSONObject, keepsMentions: Bool = false, shared: Bool = false, files: [StoredFile] = [],
     createdMs: Int? = nil, clearsAll: Bool = false, reply: @escaping Reply<JSONObject>
   ) {
-    let frame = withTargetIds(withChangedFields(frame), cache, era: session.era)
+    var frame = withTargetIds(withChangedFields(frame), cache, era: session.era)
+    let delaysDeletion = endangersForward(frame)
+    if delaysDeletion { frame["delete_messages"] = nil }
     let item = newItem([
       "frame": frame, "keeps_mentions": keepsMentions, "shared": shared, "files": files,
       "created_ms": createdMs ?? context.serverMs,
@@ -130,6 +132,28 @@ final class Outbox {
       item.replies += old.replies
       remove(old)
     }
+    items.append(item)
+    save(item)
+    if delaysDeletion { addDeletion(for: item) }
+  }
+
+  /// Whether `frame` is a ban that may delete the source of an unsent forward.
+  private func endangersForward(_ frame: JSONObject) -> Bool {
+    guard frame.type == "chat.ban", frame["delete_messages"] == true, frame["ban_id"] == nil else { return false }
+    let user: String = frame.get("user", or: "")
+    for item in items where item.isOpen {
+      guard let source: MessageAt = item.frame.get("forward"), source.chat == frame.chat else { continue }
+      let message: Message? = cache[frame.chat]?.timeline[source.seq]
+      if (message?.sender ?? user) == user { return true }
+    }
+    return false
+  }
+
+  /// A ban is urgent, so only this second request waits for the forward.
+  private func addDeletion(for ban: OutboxItem) {
+    let id = newMessageId(serverMs: context.serverMs)
+    let frame = ban.frame.patched(["client_msg_id": id, "ban_id": ban.id, "delete_messages": true])
+    let item = newItem(["frame": frame, "created_ms": context.serverMs])
     items.append(item)
     save(item)
   }

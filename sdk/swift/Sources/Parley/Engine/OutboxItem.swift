@@ -119,7 +119,8 @@ final class OutboxItem: Unique {
     for item in open {
       let chat = item.chat ?? ""
       if item.type == "message.delete", needed.contains("\(chat) \(item.seq)") { waiting.insert(item) }
-      if item.type == "chat.clear" || item.endsChat, needed.contains(chat) { waiting.insert(item) }
+      let removesMany = item.type == "chat.clear" || item.endsChat || item.frame["ban_id"] != nil
+      if removesMany, needed.contains(chat) { waiting.insert(item) }
       if item.endsChat { needed.insert(chat) }
       guard let source: MessageAt = item.frame.get("forward") else { continue }
       needed.formUnion([source.chat, "\(source.chat) \(source.seq)"])

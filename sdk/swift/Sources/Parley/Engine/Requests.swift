@@ -64,10 +64,11 @@ final class Call {
   /// Such a message fails instead of being retried, because its predecessor may be rejected.
   fileprivate var follows: Bool { frame["predecessor"] != nil }
 
-  /// The request's field that a server without the feature `forget` would ignore.
+  /// The request's field that an older server would ignore.
   fileprivate var newField: String? {
     let changed: [String] = frame.get("changed", or: [])
     if !changed.isEmpty { return "changed" }
+    if frame["ban_id"] != nil { return "ban_id" }
     return frame["forget"] == true ? "forget" : nil
   }
 
@@ -241,7 +242,7 @@ final class Requests {
     if let limit = limits?.frameBytes, limit > 0, call.bytes > limit {
       return ParleyError(.tooBig, "the request has \(call.bytes) bytes; the limit is \(limit)")
     }
-    if let field = call.newField, session.lacks("forget") {
+    if let field = call.newField, session.lacks(field == "changed" ? "forget" : field) {
       let message = "the server does not support the field \(field); upgrade it, and run `parley cluster finalize`"
       return ParleyError(.unsupported, message)
     }
