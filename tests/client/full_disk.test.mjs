@@ -109,17 +109,22 @@ for (const kind of CLIENTS) {
     assert.deepEqual([...new Set(states)], ['online']);
   });
 
-  test(`${kind.name}: the stored outbox loses what was cancelled in memory, and gains the rest in order`, async (t) => {
+  test(`${kind.name}: only what the storage lacks can be cancelled in memory, and the rest keeps its order`, async (t) => {
     const { client, peer, disk, chat, restartOffline, goOnline } = await begin(t, kind);
     await restartOffline();
     const send = (body) => client.send({ chat, body, clientMsgId: body });
-    for (const body of ['kept', 'cancelled']) send(body);
-    await until('both are queued', () => client.pending.length === 2);
+    const cancelled = [];
+    client.on('cancelled', ({ id }) => void cancelled.push(id));
+    const kept = send('kept');
+    await until('it is queued', () => client.pending.length === 1);
     disk.fill();
-    assert.equal(await client.cancel('cancelled'), true);
+    // The first call discovers the failure. After a crash, the next client would send the message.
+    for (let i = 0; i < 2; i++) assert.equal(await client.cancel('kept'), false);
     await hasFailed(client);
-    send('new');
-    await until('it is queued', () => client.pending.some(({ id }) => id === 'new'));
+    for (const body of ['cancelled', 'new']) send(body);
+    await until('all are queued', () => client.pending.length === 3);
+    assert.equal(await client.cancel('cancelled'), true);
+    assert.deepEqual(cancelled, ['cancelled']);
     assert.equal(client.chat(chat).last.body, 'first');
     disk.free();
     await isBack(client);
@@ -127,6 +132,7 @@ for (const kind of CLIENTS) {
     goOnline();
     await until('the messages arrive', () => peer.told.includes('new'));
     assert.deepEqual(peer.told, ['first', 'kept', 'new']);
+    assert.equal((await kept).chat, chat);
   });
 
   test(`${kind.name}: a setting that was sent from memory is not sent again over a newer one`, async (t) => {

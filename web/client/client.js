@@ -317,6 +317,7 @@ export class BaseClient extends RequestMethods {
         broken(keepsStorage);
       },
       storageError: storage.error && { name: 'storage', message: storage.error.message || storage.error.name, code: 0 },
+      staysStored: storage.error && storage.staysStored,
       inherit: (work) => {
         storage.unmerged.push(...work);
         setTimeout(() => engine.context.failed(RESTART)); // after the response

@@ -153,6 +153,7 @@ export class Engine {
       refetch: this.#refetch.bind(this),
       resumeChat: this.#resumeChat.bind(this),
       persist: this.#persist.bind(this),
+      persistOrRepeat: this.#persistOrRepeat.bind(this),
       storeEntries: this.#storeEntries.bind(this),
       failed: this.#break.bind(this),
       show: this.#emitUpdates.bind(this),
@@ -485,6 +486,15 @@ export class Engine {
       await this.#options.rows.write(batch);
     } catch (error) {
       this.#break(error);
+    }
+  }
+  /** @param {import('./internal.js').Batch} batch */
+  async #persistOrRepeat(batch) {
+    try {
+      await this.#options.rows.write({ ...batch, isRepeated: true });
+    } catch (error) {
+      this.#break(error);
+      throw new ParleyError({ name: 'closed', message: 'the client stopped before it had stored the change' });
     }
   }
   /** @param {unknown} error */

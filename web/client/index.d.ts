@@ -749,7 +749,8 @@ export declare class Client<M extends Metadata = Metadata> {
     message: NewMessage<M> & (({ [_ in K]?: unknown } & Recipient<K>) | Opaque<T>),
   ): Promise<Sent>;
   /**
-   * Cancels a pending mutation or discards a rejected one. Resolves with false if the server may have the request.
+   * Cancels a pending mutation or discards a rejected one. Resolves with false if the server may have the request, or
+   * if a storage that has failed keeps it.
    * Except for a message, a request that was sent before a restart may take effect even if the result is true.
    */
   cancel(id: string): Promise<boolean>;

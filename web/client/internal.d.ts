@@ -97,6 +97,8 @@ export interface Batch {
   purge?: boolean;
   /** A refusal of this write is no failure of the storage. */
   isOptional?: boolean;
+  /** If the storage refuses this write, the next engine does not get it, because its call is repeated there. */
+  isRepeated?: boolean;
 }
 /** An ordered key-value store. Values are never modified in place. */
 export interface Rows {
@@ -403,6 +405,8 @@ export interface Services extends Omit<EngineOptions, 'threads'> {
 
   /** Writes to storage, and stops the engine if that fails. */
   persist: (batch: Batch) => Promise<void>;
+  /** Like `persist`, but rejects if the write is refused. The Client then repeats its call on the next engine. */
+  persistOrRepeat: (batch: Batch) => Promise<void>;
   /** Stores entries and emits what they changed. */
   storeEntries: (entries: StoredMessage[], emitMessages: (stored: StoredMessage[]) => boolean) => Promise<void>;
   /** Stops the engine after a storage error. */
@@ -558,6 +562,8 @@ export interface EngineOptions {
   broken: OnError;
   /** Set if `rows` only stand in for a storage that has failed. */
   storageError?: ErrorData;
+  /** Returns true if that storage has the request, which the next run of the client would therefore send. */
+  staysStored?: (item: Pick<OutboxItem, 'id' | 'fields'>) => boolean;
   inherit?: (work: import('./storage/work.js').Changes[]) => void;
   /** Resolves when the page is idle. */
   idle?: () => Promise<void>;

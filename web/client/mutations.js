@@ -837,7 +837,8 @@ export class Mutations {
 
   /** @param {string} id @returns {Promise<boolean>} */
   async cancel(id) {
-    const open = this.items.filter((one) => one.id === id && !one.sent);
+    const { emit, staysStored, storageError, persistOrRepeat } = this.#context;
+    const open = this.items.filter((one) => one.id === id && !one.sent && !staysStored?.(one));
     // cancel(error.id) must spare the other chats' messages.
     const item = open.find(({ error }) => error) ?? open.find((one) => this.#withdraw(one));
     if (!item) {
@@ -849,10 +850,17 @@ export class Mutations {
       return !this.#isClosed && this.cancel(id);
     }
     this.outbox.remove(item);
-    this.#context.emit('cancelled', { id });
-    // If the write fails, close() must not reject this promise, because the Client would then repeat the request.
+    // A write to memory cannot fail. Listeners that keep copies must not take the item for lost in the meantime.
+    if (storageError) emit('cancelled', { id });
+    // close() must not reject this promise, because the Client would then repeat a request that is cancelled.
     const result = this.#takeResult(item);
-    await this.#context.persist({ put: this.#endRows(item) });
+    try {
+      await persistOrRepeat({ put: this.#endRows(item) });
+    } catch (error) {
+      result?.fail(/** @type {Error} */ (error));
+      throw error;
+    }
+    if (!storageError) emit('cancelled', { id });
     this.#context.conversions.ended(item);
     result?.fail(new ParleyError({ name: 'cancelled', message: 'the request was cancelled' }));
     this.#touch(item);

@@ -416,7 +416,9 @@ export class SharedEngine {
     if (!call) return;
     const term = this.#term;
     const result = await invoke(engine, method, args);
-    const isFinal = this.#engine === engine || (term === this.#term && !this.#isClosed && !mustRepeat(result.error));
+    // The next leader must not get a cancelled request again.
+    const isValid = result.error ? !mustRepeat(result.error) : term === this.#term;
+    const isFinal = this.#engine === engine || (isValid && !this.#isClosed);
     if (isFinal) this.#channel.postMessage({ to: tab, n: call, result });
   }
 

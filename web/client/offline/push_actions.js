@@ -213,9 +213,18 @@ export class PushActions {
   /** @param {string} id */
   cancel(id) {
     const action = this.#waiting(id);
-    if (!action) return;
-    this.#settle(id, ({ fail }) => fail(new ParleyError({ name: 'cancelled', message: 'the request was cancelled' })));
-    return this.#remove(action);
+    return action && !this.#context.staysStored?.(action) && this.#cancel(action);
+  }
+
+  /** @param {Action} action */
+  async #cancel(action) {
+    const { persistOrRepeat, mutations } = this.#context;
+    this.#actions = this.#actions.filter((one) => one !== action);
+    await persistOrRepeat({ put: [rowOf(action)] });
+    const error = new ParleyError({ name: 'cancelled', message: 'the request was cancelled' });
+    this.#settle(action.id, ({ fail }) => fail(error));
+    mutations.notify();
+    return true;
   }
 
   /** @param {string} id */

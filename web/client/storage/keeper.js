@@ -4,6 +4,7 @@
 // storage stays open, so that this Client remains its writer, and is tested at intervals. Once it accepts writes, the
 // changes to the work are merged into it, and the next engine resumes from the stored cursor.
 import { backoff } from '../backoff.js';
+import { identityOf } from '../outbox.js';
 import { MemoryRows } from './memory.js';
 import { changesOf, isWork, merge, readWork, valuesIn } from './work.js';
 
@@ -64,7 +65,7 @@ class StoredRows {
 
   /** @param {Batch} batch */
   async #write(batch) {
-    this.unstored.add(batch);
+    if (!batch.isRepeated) this.unstored.add(batch);
     try {
       if (this.refusal) throw this.refusal;
       await this.#rows.write(batch);
@@ -124,6 +125,12 @@ export class StorageKeeper {
   get isInMemory() {
     return Boolean(this.error) || this.#rows?.constructor === MemoryRows;
   }
+
+  /** @type {NonNullable<import('../internal.js').EngineOptions['staysStored']>} */
+  staysStored = (item) => {
+    const stored = this.error ? ['o', 'p'].flatMap((table) => valuesIn(this.#work.values, table)) : [];
+    return stored.some((one) => !one.error && identityOf(one) === identityOf(item));
+  };
 
   /** Returns the rows for a new engine. Unless it has closed its rows, the previous engine must be stopped. */
   async open() {
