@@ -62,7 +62,10 @@ export class PendingChat {
     this.#stored = new FirstMessages(model, this.placeholder.id);
     // Another tab or element may be the one that sends these messages.
     for (const message of this.#stored.readAll()) this.#learnChat(message);
-    this.#stored.resume((message, files) => this.#resume(message, files));
+    this.#stored.resume(
+      (message, files) => this.#resume(message, files),
+      (message) => this.#canRepeat(message),
+    );
   }
 
   /** Sends the waiting messages to this chat, which may have been created elsewhere. @param {string} chat */
@@ -100,6 +103,11 @@ export class PendingChat {
   }
 
   /** @param {FirstMessage} message */
+  #canRepeat(message) {
+    return this.#isOwn(message) && this.#target.isRepeatable?.();
+  }
+
+  /** @param {FirstMessage} message */
   #learnChat(message) {
     const { chat } = message.fields;
     if (chat && chat !== this.placeholder.id && this.#isOwn(message)) this.created ||= chat;
@@ -110,7 +118,7 @@ export class PendingChat {
     if (isLost(message, files)) return this.#giveUp(message);
     this.#learnChat(message);
     const isWaiting = message.fields.chat === this.placeholder.id;
-    const canSend = !isWaiting || (this.#isOwn(message) && this.#target.isRepeatable?.());
+    const canSend = !isWaiting || this.#canRepeat(message);
     return canSend ? this.#deliver(message, files) : this.#takeBack(message, files);
   }
 

@@ -1,7 +1,8 @@
 // Holds new messages that the SDK client has not yet queued for sending, or that it rejected. Also holds the edits
 // that wait for a chat's conversion. Does not use the DOM.
 import { Doubts } from './doubts.js';
-import { eraseFirstMessage } from './first_messages.js';
+import { eraseFirstMessage, reserveForOtherTab } from './first_messages.js';
+import { hold, whenReleased } from './handover.js';
 import { positionOf, SendOrder } from './send_order.js';
 import { storage } from './storage.js';
 
@@ -28,8 +29,14 @@ export class Unsent {
   /** @type {Map<string, () => void>} The `items` that wait for their chat's creation and can be stopped, by ID. */
   stoppers = new Map();
   order = new SendOrder((user) => this.#model.client.directWith(user)?.id);
+  /** Set once the model also continues the uploads of other tabs, for which their texts may be waiting. */
+  followsOtherTabs = false;
   #model;
   #doubts;
+  /** @type {Set<string>} IDs of the saved messages that another tab is sending. */
+  #followed = new Set();
+  /** @type {Map<string, () => void>} The functions that release the locks of the saved submissions, by ID. */
+  #locks = new Map();
   /** @type {Map<string, Submission>} By ID. */
   #submissions = new Map();
   /** @type {((value?: unknown) => void)[]} The callers of untilLive(), oldest first. */
@@ -51,6 +58,7 @@ export class Unsent {
     this.#model.listen('pending', (queued) => {
       queueMicrotask(() => this.#followOutbox()); // a new engine reports its outbox before the storage's error
       this.items = this.items.filter(({ id }) => !queued.some((item) => item.id === id));
+      for (const id of this.#followed) if (this.#isQueued(id) && !this.#submissions.has(id)) this.order.release(id);
       this.#model.changed();
     });
     this.#model.listen('message', ({ sender, clientMsgId = '' }) => {
@@ -58,7 +66,11 @@ export class Unsent {
     });
     this.#model.listen('cancelled', ({ id }) => {
       this.#unstored.delete(id); // the outbox reports the change later
-      this.#forget(id);
+      eraseFirstMessage(this.#model.owner, id);
+      this.#drop(id);
+    });
+    this.#model.onClose(() => {
+      for (const release of this.#locks.values()) release();
     });
     this.#model.listen('connection', ({ live }) => {
       this.#followOutbox();
@@ -96,13 +108,33 @@ export class Unsent {
    */
   #recover(id) {
     const item = this.#read(this.#refusedPrefix + id);
-    if (item?.error) this.items.push(item);
-    else this.takeOver(id);
+    if (!item?.error) return this.takeOver(id);
+    this.items.push(item);
+    this.kept.add(id);
+    this.#model.changed();
   }
-  /** Removes a message that the user has discarded or sent in another tab. @param {StorageEvent} event */
+  /** Handles a message that another tab has saved, sent or discarded. @param {StorageEvent} event */
   #onStorageEvent({ key, newValue }) {
-    const item = this.items.find(({ id }) => key === this.#refusedPrefix + id);
-    if (item && !newValue) this.#drop(item.id);
+    if (!key?.startsWith(this.#refusedPrefix)) return;
+    const id = key.slice(this.#refusedPrefix.length);
+    if (!newValue && this.items.some((item) => item.id === id)) this.#drop(id);
+    else if (this.followsOtherTabs) this.follow(id);
+  }
+  /** Keeps the place of a message while it waits in another tab, and continues if that tab leaves it. @param {string} id */
+  follow(id) {
+    const isOwn = () => this.kept.has(id) || this.#submissions.has(id);
+    if (isOwn()) return;
+    const key = this.#refusedPrefix + id;
+    const item = this.#read(key);
+    const isWaiting = item?.type === 'send' && !item.error && !this.#isQueued(id);
+    if (!isWaiting) this.order.release(id);
+    if (!item || this.#followed.has(id)) return;
+    this.#followed.add(id);
+    if (isWaiting) reserveForOtherTab(this.#model, item);
+    whenReleased(this.#model, key, () => {
+      this.#followed.delete(id);
+      if (!isOwn()) this.#recover(id);
+    });
   }
 
   get #refusedPrefix() {
@@ -142,6 +174,8 @@ export class Unsent {
   }
   /** Keeps a message across reloads, until the client has queued it. @param {Pending} item */
   save(item) {
+    const needsLock = !item.error && !this.#isQueued(item.id) && !this.#locks.has(item.id);
+    if (needsLock) this.#locks.set(item.id, hold(this.#refusedPrefix + item.id));
     try {
       storage?.setItem(this.#refusedPrefix + item.id, JSON.stringify(item));
       if (!storage) return;
@@ -204,6 +238,8 @@ export class Unsent {
       return false;
     } finally {
       this.#submissions.delete(id);
+      this.#locks.get(id)?.();
+      this.#locks.delete(id);
       this.order.release(id);
       this.#model.changed();
     }

@@ -4,6 +4,7 @@ import { isRefused } from '../elements/tenant.js';
 import {
   countFirstMessages,
   FirstMessages,
+  followOtherTabs,
   isLost,
   notePassable,
   noteProgress,
@@ -326,6 +327,7 @@ export function startFiles(model) {
     model.onClose(() => updateLists(model));
     if (model.isPersistent) keptUploads(model).resume((message, files) => resume(model, message, files));
     resumeAddressed(model, (message, files) => resumeFirst(model, message, files));
+    if (model.isPersistent) followOtherTabs(model, (message, files) => resumeFirst(model, message, files));
   }
   // A chat list continues no uploads, so it must not send the messages that wait for one.
   if (model.showsMessages || countFirstMessages(model.owner) === 0) model.unsent.resume();
