@@ -44,6 +44,32 @@ test('a chat that has ended is listed until its failed message is discarded', as
   await phone.see('No chats yet.');
 });
 
+test('an unsent forward shows its text, and an unsent group is listed until it exists or is discarded', async (t) => {
+  const { chat, seq } = await bob.send({ to: 'jo', body: 'Trail map' });
+  const { phone } = await open(t, 'jo', LIST);
+  await seeOrder(phone, 'Bob Miller');
+  await phone.run(({ client }, chat) => client.history(chat), chat);
+  await phone.setOnline(false);
+  await phone.run(
+    ({ client }, chat, seq) => {
+      client.send({ to: 'cat', forward: { chat, seq } });
+      for (const name of ['Hikers', 'Regret']) client.createGroup(name, ['bob']);
+    },
+    chat,
+    seq,
+  );
+  await seeRow(phone, 'chat-cat', /You: Trail map/);
+  await phone.see({ role: 'button', label: /^Hikers, You, Bob Miller, Sending/i });
+  await phone.tap({ role: 'button', label: /^Regret/ });
+  await phone.tap({ role: 'button', label: 'Discard' });
+  await phone.until('the row is gone', () => !order(phone).includes('Regret'));
+  await phone.setOnline(true);
+  await phone.until('the group has replaced its row', () => {
+    const rows = phone.rows(/^chat-/).filter(({ label }) => label.startsWith('Hikers'));
+    return rows.length === 1 && !rows[0].testID.includes(' ');
+  });
+});
+
 test('rows show previews and counts, and a change in one chat renders one row', async (t) => {
   const { chat } = await bob.createGroup('Team', ['ann', 'cat']);
   await cat.send({ chat, body: 'Hello **all**\nand Ann', mentions: ['ann'] });

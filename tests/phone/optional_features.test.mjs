@@ -115,9 +115,9 @@ test('a message is forwarded in flight mode, only to a chat in which the user ca
   await phone.tap(button('Forward'));
   await phone.see('Forwarded to Team');
   await phone.setProps({ params: { chat: team.chat } });
-  await phone.see(message('Forwarded message'));
-  await phone.setOnline(true);
   await phone.see('Forwarded from bob');
+  await phone.see(message('Hello'));
+  await phone.setOnline(true);
   await phone.until('bob has it', () => world.bob.chat(team.chat).last.body === 'Hello');
 });
 

@@ -1,4 +1,4 @@
-// Unsent texts and files arrive in the order in which the user sent them, and can be taken back while they wait.
+// Unsent texts and files arrive in the order in which the user sent them, and can be seen and taken back meanwhile.
 // `SEEDS=50` runs more random sequences, from `FIRST_SEED` on, and `SEED=N` replays one.
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
@@ -9,9 +9,12 @@ import {
   browser,
   bubble,
   caller,
+  choose,
+  confirm,
   confirmed,
   login,
   openChat,
+  pick,
   restart,
   say,
   stopServer,
@@ -83,6 +86,14 @@ async function reload(page) {
   await page.reload();
   await page.locator('#text').waitFor();
 }
+async function secondTab(page) {
+  const other = await page.context().newPage();
+  other.problems = page.problems;
+  other.on('pageerror', (error) => page.problems.push(String(error)));
+  await other.goto(page.url());
+  await other.locator('#text').waitFor();
+  return other;
+}
 const storedKeys = (page) =>
   page.evaluate(() => Object.keys(localStorage).filter((key) => /^(parley first|refused|in doubt) /.test(key)));
 const press = (page, text, name) => bubble(page, text).getByRole('button', { name }).click();
@@ -133,20 +144,25 @@ function randomOf(seed) {
   };
 }
 
-/** Waits until a reload would lose nothing, except for the files of these messages. */
-const isStoredExcept = (page, bodies) =>
-  until('the unsent messages are stored', () =>
-    page.evaluate(async (bodies) => {
+/** Waits until a reload of any tab would lose nothing, except for the files of these messages. */
+const isStoredExcept = (tabs, bodies) =>
+  until('the unsent messages are stored', async () => {
+    const read = async () => {
       const { items, kept } = (await import('/app/model.js')).model.unsent;
       const keys = Object.keys(localStorage).filter((key) => key.startsWith('parley first '));
-      const uploads = keys.map((key) => JSON.parse(localStorage[key]));
-      return [...items, ...uploads].every(({ id, fields }) => kept.has(id) || bodies.includes(fields.body));
-    }, bodies),
-  );
+      return { unsent: [...items, ...keys.map((key) => JSON.parse(localStorage[key]))], kept: [...kept] };
+    };
+    const states = await Promise.all(tabs.map((tab) => tab.evaluate(read)));
+    const kept = states.flatMap((state) => state.kept);
+    const isSafe = ({ id, fields }) => kept.includes(id) || bodies.includes(fields.body);
+    return states.every(({ unsent }) => unsent.every(isSafe));
+  });
 
 for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, i) => Number(FIRST_SEED) + i)) {
-  test(`texts and files keep their order across reloads, outages and a full quota (seed ${seed})`, async (t) => {
-    const { page, quota, received } = await begin(t, `random-${seed}`);
+  test(`texts and files keep their order across tabs, reloads, outages and a full quota (seed ${seed})`, async (t) => {
+    const { page: first, quota, received } = await begin(t, `random-${seed}`);
+    let page = first; // the tab that the user writes in
+    const others = [];
     const random = randomOf(seed);
     const typed = [];
     const unstored = []; // the messages with files for which the browser had no room
@@ -160,12 +176,31 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) },
         if (isFull) unstored.push(typed.at(-1));
       },
       async reload() {
-        await isStoredExcept(page, unstored);
+        await isStoredExcept([page, ...others], unstored);
         await reload(page);
+      },
+      async switchTab() {
+        await isStoredExcept([page, ...others], unstored);
+        const isNew = others.length === 0 || (others.length === 1 && random(2));
+        const tab = isNew ? await secondTab(page) : others.shift();
+        others.push(page);
+        page = tab;
+      },
+      async closeTab() {
+        const closing = page;
+        await steps.switchTab();
+        others.pop();
+        await closing.close();
+      },
+      // The remaining tab is older than the messages, so it has not found them at its start.
+      async abandonedUpload() {
+        if (others.length === 0) await steps.switchTab();
+        await setOnline(false, page);
+        for (const name of ['file', 'text', 'closeTab', 'text']) await steps[name]();
       },
       network: () => setOnline(isDown, random(2) ? page : undefined),
       async quota() {
-        await isStoredExcept(page, unstored);
+        await isStoredExcept([page, ...others], unstored);
         isFull = !isFull;
         await (isFull ? quota.fill() : quota.free());
       },
@@ -179,13 +214,16 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) },
       },
     };
     const weighted = ['text', 'text', 'text', 'text', 'file', 'file', 'file', 'reload', 'reload', 'network', 'quota'];
+    weighted.push('switchTab', 'switchTab', 'closeTab');
     const names = ['network', ...Array.from({ length: STEPS }, () => weighted[random(weighted.length)])];
     names.splice(STEPS / 2 + random(STEPS / 3), 0, 'interruptedUpload');
+    names.splice(1 + random(STEPS), 0, 'abandonedUpload');
     t.diagnostic(names.join(' '));
     for (const name of names) await steps[name]();
 
     await setOnline(true, page);
-    const lost = () => page.locator('.bubble.failed .body').allTextContents();
+    const lostIn = (tab) => tab.locator('.bubble.failed .body').allTextContents();
+    const lost = async () => [...new Set((await Promise.all([page, ...others].map(lostIn))).flat())];
     await until(
       'each has arrived or failed',
       async () => (await received()).length + (await lost()).length >= typed.length,
@@ -229,6 +267,31 @@ test('later messages overtake a stored upload of over 10 MB, but not a smaller o
   await until('nothing is left', async () => (await storedKeys(page)).length === 0);
   assert.equal((await received()).length, 3);
 });
+
+for (const hasLocks of [true, false]) {
+  test(`a tab shows and sends what a closed tab has left, ${hasLocks ? 'with' : 'without'} Web Locks`, async (t) => {
+    const { page, context, receives } = await begin(t, hasLocks ? 'uma' : 'val');
+    if (!hasLocks) {
+      await context.addInitScript(() => delete Navigator.prototype.locks); // as on plain HTTP
+      await reload(page);
+    }
+    const other = await secondTab(page);
+    await setOnline(false, other);
+    await sendText(other, 'one');
+    await sendFile(other, 'two');
+    for (const text of ['regret', 'three']) await sendText(other, text);
+    await isStored(other);
+    await sendText(page, 'four');
+    assert.equal(await bubble(page, 'two').count(), 0, 'only one tab uploads the file');
+    await other.close();
+    await bubble(page, 'two').waitFor();
+    await press(page, 'regret', 'Discard');
+    await setOnline(true, page);
+    await receives(['one', 'two', 'three', 'four']);
+    await until('nothing is left', async () => (await storedKeys(page)).length === 0);
+    assert.deepEqual(page.problems, []);
+  });
+}
 
 test('an upload that the client gives up during an outage keeps its place', async (t) => {
   const { page, receives } = await begin(t, 'bea');
@@ -312,12 +375,6 @@ const hasSavedQueued = (page, count) =>
     const saved = await withModel(page, ({ client, unsent }) => client.pending.filter(({ id }) => unsent.kept.has(id)));
     return saved.length === count;
   });
-async function secondTab(page) {
-  const other = await page.context().newPage();
-  await other.goto(page.url());
-  await bubble(other, 'Hello').waitFor();
-  return other;
-}
 /** Checks that the only waiting message cannot be taken back. */
 async function cannotWithdraw(page, text) {
   await bubble(page, text).waitFor();
@@ -554,6 +611,66 @@ test('elements keep the order after a navigation, and their chat list shows the 
 });
 
 // ---- waiting messages ----
+
+test('an unsent forward, first message and group are listed with their content, also after a reload', async (t) => {
+  const { page, receives } = await begin(t, 'wyn');
+  const friend = caller('wyn-friend', 'Friend');
+  await friend('send', { to: 'wyn-peer', body: 'I exist' });
+  const row = (text) => page.locator('.chats button', { hasText: text });
+  await setOnline(false, page);
+  await choose(page, 'Hello', 'Forward…', 'Peer');
+  await confirm(page);
+  for (const name of ['Hikers', 'Regret']) {
+    await page.click('#new-menu');
+    await pick(page, 'New group');
+    await page.fill('#pick-name', name);
+    await page.click('#pick-create');
+    await row(name).waitFor();
+  }
+  await row('Regret').click();
+  await confirm(page);
+  await row('Regret').waitFor({ state: 'detached' });
+  await page.evaluate(async () => {
+    const { model } = await import('/app/model.js');
+    (await import('/app/open.js')).openUnknownUser(model, 'wyn-friend');
+  });
+  await sendText(page, 'first words');
+  await sendFile(page, 'first file');
+  await isStored(page);
+  await row('You: Hello').click();
+  await reload(page);
+
+  await page.locator('.bubble.mine', { hasText: /Forwarded from Peer\s*Hello/ }).waitFor();
+  await row('Hikers').waitFor();
+  await row('You: first file').click();
+  for (const text of ['first words', 'first file']) await bubble(page, text).waitFor();
+  assert.deepEqual(await findings(page), []);
+  await setOnline(true, page);
+  await receives(['Hello']);
+  await until('the friend has both', async () => (await friend('chats', {})).chats[0].last.body === 'first file');
+  await until('each chat has one row', async () => {
+    const ids = await page.locator('.chats button').evaluateAll((rows) => rows.map(({ dataset }) => dataset.chat));
+    return ids.length === 3 && !ids.join().includes(' ');
+  });
+  assert.deepEqual(page.problems, []);
+});
+
+test("an element's list opens the chat of an unsent first message", async (t) => {
+  const { chat } = await newChat('xan');
+  const { page, embed } = await site(t, 'xan');
+  await embed({ id: 'chat', chat });
+  await setOnline(false);
+  await page.evaluate((token) => {
+    const list = Object.assign(document.createElement('parley-chat-list'), { token });
+    list.setAttribute('for', 'chat');
+    document.body.prepend(list);
+    document.querySelector('parley-chat').client.send({ to: 'xan-friend', body: 'first words' });
+  }, token('xan'));
+  await page.locator('.chats button', { hasText: 'You: first words' }).click();
+  await bubble(page, 'first words').waitFor();
+  await page.locator('.chats button', { hasText: 'Hello' }).click();
+  await bubble(page, 'Hello').waitFor();
+});
 
 test('a waiting text can be discarded or corrected, and the Up key takes the last one', async (t) => {
   const { page, receives } = await begin(t, 'eve');

@@ -3,13 +3,15 @@
 import { lockSign } from './encryption/start.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
-import { heldMessages } from './media/files.js';
+import { unsentMessages } from './media/files.js';
 import { nowPlaying } from './media/players.js';
 import { Memo } from './memo.js';
-import { openChat } from './open.js';
+import { openChat, openUnknownUser } from './open.js';
+import { placeholderId } from './pending_chat.js';
+import { openConfirm } from './popup.js';
 import { browseRooms, hasDirectory } from './rooms/start.js';
 import { RowWindow } from './row_window.js';
-import { avatarOf, missingPart, withSender } from './text.js';
+import { avatarOf, missingPart, showToast, withSender } from './text.js';
 import { lastVisible } from './text/last_message.js';
 import { draftRoots, draftSign, threadBadges, threadModule, threadViews, unreadThreads } from './threads/start.js';
 import { t } from '../client/view/texts.js';
@@ -25,9 +27,11 @@ import {
   isUnread,
   previewOf,
 } from '../client/view/chat_list.js';
+import { createsGroup, foundersOf, unsentChat, unsentGroups } from '../client/view/unsent.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
-/** @typedef {import('../client/index.js').Chat} Chat */
+/** @typedef {import('../client/view/unsent.js').ListedChat} Chat */
+/** @typedef {import('../client/index.js').Pending} Pending */
 
 const MUTE_CHECK_MS = 30000; // how often the unread total is recounted, because a mute ends without an event
 
@@ -44,20 +48,57 @@ class State {
   selection = new Memo();
   /** @type {Memo<number>} */
   unread = new Memo();
+  /** @type {Memo<Map<string, string>>} User -> the ID of the direct chat, or of its placeholder. */
+  directs = new Memo();
   focused = ''; // the chat that has keyboard focus
 }
 
-/** Returns the client's outbox, followed by the uploads and the messages that wait for them. @param {Model} model */
+/** Returns the unsent requests. A message to a user names its row in `chat`. @param {Model} model @returns {Pending[]} */
 function unsentItems(model) {
-  const held = heldMessages(model);
-  return held.length > 0 ? [...model.client.pending, ...held] : model.client.pending;
+  const { client } = model;
+  const items = unsentMessages(model);
+  const peers = [...new Set(items.flatMap(({ fields }) => fields.to ?? []))];
+  if (peers.length === 0) return items;
+  const find = () => new Map(peers.map((peer) => [peer, client.directWith(peer)?.id ?? placeholderId({ peer })]));
+  const directs = model.state(State).directs.get([client.chats, peers.join(' ')], find);
+  return items.map((item) =>
+    item.fields.to ? { ...item, fields: { ...item.fields, chat: directs.get(item.fields.to) } } : item,
+  );
+}
+
+/** Returns the rows of the chats that unsent requests will create. @param {Model} model @param {Pending[]} unsent */
+function unsentChats(model, unsent) {
+  const first = unsent.filter(({ type, fields }) => type === 'send' && fields.chat?.includes(' '));
+  const peers = new Map(first.map(({ fields }) => [fields.chat, fields.to ?? '']));
+  return [...unsentGroups(model.client), ...[...peers].map(([id, peer]) => unsentChat({ id, peer }))];
+}
+
+/** @param {Pending[]} unsent @param {Chat} chat */
+const lastUnsent = (unsent, { id }) =>
+  unsent.findLast(({ type, fields }) => type === 'send' && !fields.threadOnly && fields.chat === id);
+
+/** Returns the ID of the row whose chat or placeholder is open. @param {Model} model */
+const openRowId = ({ openId, nobody }) => (nobody ? placeholderId({ peer: nobody }) : openId);
+
+/** A group that does not exist yet has nothing to open, but the user can discard it. @param {Model} model @param {Chat} chat */
+function openRow(model, chat) {
+  const { id, peer, isUnsent, creation } = chat;
+  if (creation) {
+    const question = { title: model.titleOf(chat), text: t.beginsLater, action: t.discard, isDanger: true };
+    openConfirm(model, question, async () => (await model.client.cancel(creation.id)) || showToast(model, t.mayBeSent));
+  } else if (!isUnsent) openChat(model, id);
+  else if (model.host) model.host.requestChat('', peer);
+  else openUnknownUser(model, peer);
 }
 
 /** @param {Model} model @param {Chat} chat */
 function preview(model, chat) {
-  const draft = chat.id === model.openId ? '' : model.drafts.get(chat).text;
+  if (chat.creation) return foundersOf(model, chat.creation);
+  const draft = chat.id === model.openId || chat.isUnsent ? '' : model.drafts.get(chat).text;
   const last = lastVisible(model, chat);
-  const { text, sender, isDraft, isRejected } = previewOf(model, chat, draft, last, unsentItems(model));
+  const unsent = unsentItems(model);
+  const source = model.sourceOf(lastUnsent(unsent, chat));
+  const { text, sender, isDraft, isRejected } = previewOf(model, chat, draft, last, unsent, source);
   if (isDraft || isRejected) return html`<em>${isDraft ? t.draft : t.notSent}</em> ${text}`;
   return sender ? withSender(sender, text) : text;
 }
@@ -84,14 +125,14 @@ const sign = (picture, words) => html`<span class="sign" role="img" aria-label=$
  * @param {boolean} isMentioned True if one of the chat's threads has an unread mention of the user.
  */
 function row(model, chat, isStop, isMentioned) {
-  const isOpen = chat.id === model.openId;
+  const isOpen = chat.id === openRowId(model);
   const name = model.titleOf(chat);
   const state = model.presenceOf(chat.peer)?.state;
-  return html`<button type="button" part="chat" data-chat=${chat.id} tabindex=${isStop ? 0 : -1} aria-current=${isOpen ? 'true' : nothing} @click=${() => openChat(model, chat.id)}>
+  return html`<button type="button" part="chat" data-chat=${chat.id} tabindex=${isStop ? 0 : -1} aria-current=${isOpen ? 'true' : nothing} @click=${() => openRow(model, chat)}>
     ${avatarOf(model, chat, state)}
     <div class="middle"><div class="title" dir="auto">${name}</div><div class="preview" dir="auto">${preview(model, chat)}</div></div>
     <div class="side"><time>${chat.last?.tsMs ? formatTimestamp(chat.last.tsMs) : ''}</time><div class="signs">
-      ${hasThreadDraft(model, chat) ? draftSign() : nothing}${lockSign(chat)}${isMuted(chat) ? sign(icon('bell-off'), t.muted) : nothing}${chat.pinned ? sign(icon('pin'), t.pinned) : nothing}
+      ${chat.creation ? sign(icon('clock'), t.marks.sending) : nothing}${hasThreadDraft(model, chat) ? draftSign() : nothing}${lockSign(chat)}${isMuted(chat) ? sign(icon('bell-off'), t.muted) : nothing}${chat.pinned ? sign(icon('pin'), t.pinned) : nothing}
       ${isMentioned ? html`<span class="badge in-thread" role="img" aria-label=${t.mentionsYouInThread} title=${t.mentionsYouInThread}>${icon('message-square-text')}@</span>` : nothing}${threadBadges({ mentions: chat.mentions })}${badge(chat)}
     </div></div></button>`;
 }
@@ -100,20 +141,21 @@ function row(model, chat, isStop, isMentioned) {
  * Returns the values that a row is rendered from. lit-html's guard() re-renders the row only if one of them changes.
  * @param {Model} model
  * @param {Chat} chat
- * @param {import('../client/index.js').Pending[]} unsent
+ * @param {Pending[]} unsent
  */
 function rowDeps(model, chat, unsent) {
   const { names, openId, drafts } = model;
-  const waits = unsent.findLast(({ type, fields }) => type === 'send' && !fields.threadOnly && fields.chat === chat.id);
+  const waits = lastUnsent(unsent, chat);
   return [
     chat,
     model.titleOf(chat),
     names.version,
     model.presenceOf(chat.peer),
-    openId === chat.id,
-    openId === chat.id || drafts.get(chat).text,
+    openRowId(model) === chat.id,
+    openId === chat.id || chat.isUnsent || drafts.get(chat).text,
     waits?.id,
     waits?.fields.body,
+    model.sourceOf(waits),
     !waits?.error,
     hasThreadDraft(model, chat),
     isMuted(chat),
@@ -124,7 +166,11 @@ function rowDeps(model, chat, unsent) {
 const isListed = (model, chat, unsent = unsentItems(model)) =>
   belongsInList(model, chat, unsent) || chat.id === model.openId;
 
-export const hasChats = (/** @type {Model} */ model) => model.client.chats.some((chat) => isListed(model, chat));
+/** @param {Model} model */
+export function hasChats(model) {
+  const unsent = unsentItems(model);
+  return model.client.chats.some((chat) => isListed(model, chat, unsent)) || unsentChats(model, unsent).length > 0;
+}
 
 /** Returns the values on which isHidden() depends, other than the chat. @param {Model} model */
 const hiddenDeps = (model) => [model.client.me, model.client.connection.live, model.state(HiddenRequests).version];
@@ -132,11 +178,14 @@ const hiddenDeps = (model) => [model.client.me, model.client.connection.live, mo
 /** Returns the unread threads outside of hidden requests. @param {Model} model */
 const countedThreads = (model) => model.state(HiddenRequests).visibleThreads(unreadThreads(model));
 
-/** Returns the chats of all views, in display order. */
-export function listedChats(/** @type {Model} */ model) {
+/**
+ * Returns the chats of all views, in display order.
+ * @param {Model} model @param {Chat[]} [added] @returns {Chat[]}
+ */
+export function listedChats(model, added = []) {
   const unsent = unsentItems(model);
   const listed = model.client.chats.filter((chat) => isListed(model, chat, unsent));
-  return inOrder(model, [...listed, ...endedWithUnsent(model, unsent)], unsent);
+  return inOrder(model, [...added, ...listed, ...endedWithUnsent(model, unsent)], unsent);
 }
 
 /** Counts the unread messages outside of muted, archived and hidden chats, and the unread threads. @param {Model} model */
@@ -156,7 +205,7 @@ const idOf = (/** @type {Chat} */ { id }) => id;
 /** Selects the chats of the current view, and returns the counts for its buttons. @param {Model} model */
 function select(model) {
   const state = model.state(State);
-  const all = listedChats(model);
+  const all = listedChats(model, unsentChats(model, unsentItems(model)));
   /** @type {Record<Folder, Chat[]>} */
   const folders = { main: [], archived: [], hidden: [] };
   for (const chat of all) {
@@ -201,10 +250,12 @@ function moved(model, e) {
 export function openNextChat(model, step, isWanted) {
   const { shown } = model.state(State);
   const ordered = step > 0 ? shown : [...shown].reverse();
-  const now = ordered.findIndex(({ id }) => id === model.openId);
-  const next = ordered.find((chat, i) => i > now && isWanted(chat)) ?? ordered.slice(0, now + 1).find(isWanted);
-  if (!next || next.id === model.openId) return;
-  openChat(model, next.id);
+  const now = ordered.findIndex(({ id }) => id === openRowId(model));
+  const next = [...ordered.slice(now + 1), ...ordered.slice(0, now + 1)].find(
+    (chat) => !chat.creation && isWanted(chat),
+  );
+  if (!next || next === ordered[now]) return;
+  openRow(model, next);
   model.state(RowWindow).include(shown.indexOf(next));
   queueMicrotask(() => model.dom.all('#chats .open')[0]?.scrollIntoView({ block: 'nearest' })); // after the render
 }
@@ -244,7 +295,7 @@ function rowList(model) {
   const unsent = unsentItems(model);
   const deps = rows.map((chat) => [chat.id === stop, mentioned.has(chat.id), today, ...rowDeps(model, chat, unsent)]);
   const item = (/** @type {Chat} */ chat, /** @type {number} */ i) =>
-    html`<li class=${chat.id === model.openId ? 'open' : ''} aria-posinset=${above + i + 1} aria-setsize=${shown.length}>${guard(deps[i], () => row(model, chat, chat.id === stop, mentioned.has(chat.id)))}</li>`;
+    html`<li class=${chat.id === openRowId(model) ? 'open' : ''} aria-posinset=${above + i + 1} aria-setsize=${shown.length}>${guard(deps[i], () => row(model, chat, chat.id === stop, mentioned.has(chat.id)))}</li>`;
   queueMicrotask(() => part.attach(model.dom.byId('chats')));
   return html`<ul id="chats" class="chats" aria-label=${t.chats} .style=${style} @scroll=${() => part.measure()} @keydown=${(/** @type {KeyboardEvent} */ e) => moved(model, e)}
     @focusin=${(/** @type {Event} */ e) => setFocused(model, /** @type {HTMLElement} */ (e.target).dataset.chat)} @focusout=${() => setFocused(model)}>${guard([style, ...deps.flat()], () => repeat(rows, idOf, item))}</ul>`;
@@ -264,7 +315,8 @@ export function chatList(model) {
   const state = model.state(State);
   const { chats } = model.client;
   const sending = unsentItems(model)
-    .flatMap(({ type, fields, error }) => (type === 'send' ? [fields.chat, !error] : []))
+    .filter((item) => item.type === 'send' || createsGroup(item))
+    .flatMap(({ id, fields, error }) => [fields.chat ?? id, !error])
     .join();
   const replied = unreadThreads(model)
     .map(({ chat }) => chat)

@@ -46,6 +46,7 @@ import {
   viaLabel,
 } from '../client/view/format.js';
 import { markOf } from '../client/view/marks.js';
+import { forwardedContent } from '../client/view/unsent.js';
 import { hue } from '../client/view/avatars.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
@@ -373,7 +374,10 @@ function unsentActions(model, item, root) {
  * @param {number} root
  */
 function waiting(model, item, root) {
-  const { id, fields, atMs, error, delay } = item;
+  const { id, atMs, error, delay } = item;
+  const { forward } = item.fields;
+  /** @type {Pending['fields']} */
+  const fields = forward ? forwardedContent(forward, model.sourceOf(item)) : item.fields;
   const problem = error ?? delay;
   const upload = uploadOf(model, item);
   const files = upload ? asAttachments(upload.files) : fields.attachments;
@@ -381,10 +385,11 @@ function waiting(model, item, root) {
   const question = model.conversions.needsConsent(item) && `${t.encryptionNotOn} ${t.sendUnencryptedAsk}`;
   const reason = problem && (problem.name === 'files_lost' ? problem.message : errorMessage(problem));
   const time = problem ? `${formatTime(atMs)} ${question || reason}` : formatTime(atMs);
-  const origin = item.type === 'send' ? fields.forward && t.forwardNow : t.editMessage;
+  const from = fields.forwarded && t.forwardedFrom(authorLabel(model.names, model.me, fields.forwarded));
+  const origin = item.type === 'send' ? from : t.editMessage;
   const isPhoto = arePhotos(model, files);
   const hasActions = error || (!upload && model.unsent.canWithdraw(item));
-  const isEmoji = !problem && !files && !replied && isLoneEmoji(fields.body ?? '');
+  const isEmoji = !problem && !files && !replied && !from && isLoneEmoji(fields.body ?? '');
   const hasText = !isPhoto || fields.body;
   const poll = pollViews(model, fields)?.pollParts(model, fields);
   const isInline = !hasActions && !poll && !isEmoji && (!files || (isPhoto && !upload));
@@ -488,6 +493,7 @@ function rowDeps(model, chat, line) {
         model.unsent.canWithdraw(line.item),
         Boolean(uploadOf(model, line.item)),
         line.item.fields.replyTo && model.find(line.item.fields.replyTo),
+        model.sourceOf(line.item),
         uploadOf(model, line.item)?.sent,
         state.whole.has(line.item.id),
         names.version,

@@ -156,7 +156,7 @@ export class Model {
   /** @type {Callback | undefined} Withdraws the request to keep the chat open on the server. */
   #releaseChat;
 
-  /** @param {{requestChat: (id: string) => void}} [host] The embedding page, which decides what chat is open. */
+  /** @param {{requestChat: (id: string, peer?: string) => void}} [host] The embedding page, which decides what chat is open. */
   constructor(host) {
     this.host = host;
   }
@@ -738,6 +738,11 @@ export class Model {
     const queued = this.client.pending.filter(({ type }) => type === 'send');
     const others = this.unsent.items.filter(({ id, error }) => error || !queued.some((item) => item.id === id));
     return [...queued, ...others].filter((item) => this.isShown(item));
+  }
+  /** Returns the message that an unsent one forwards, once it is loaded. @param {Pending} [item] */
+  sourceOf(item) {
+    const forward = item?.fields.forward;
+    return forward ? this.messageAt(forward.chat, forward.seq) : undefined;
   }
   /** Returns true for a message to the chat that is shown. @param {Pending} item */
   isShown({ fields: { chat, to } }) {

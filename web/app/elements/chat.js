@@ -3,6 +3,7 @@ import { resizeTextarea } from '../composer.js';
 import { chatView, renderKeepingScroll } from '../conversation.js';
 import { errorMessage } from '../../client/view/format.js';
 import { html } from '../lit.js';
+import { unsentMessages } from '../media/files.js';
 import { PendingChat, placeholderId } from '../pending_chat.js';
 import { showToast, spinner } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
@@ -32,6 +33,7 @@ class State {
   /** @type {PendingChat | undefined} Set if a first message can create a chat, also while another chat is shown. */
   pending;
   hadChat = false;
+  unsentTo = ''; // the peer has had an unsent first message, which only a placeholder can show
   hasAlerts = false;
   /** @type {BroadcastChannel | undefined} */
   tabs;
@@ -159,7 +161,9 @@ export class ParleyChat extends ParleyElement {
     const { chat, peer } = this;
     const isShared = this.#chatKey !== '';
     const target = { peer, name: this.#chatKey || this.id, isShared };
-    const isLazy = peer ? this.isSet('lazy') && model.canCreateChats : this.createChat || (isShared && chat);
+    if (peer && !model.chat && unsentMessages(model).some(({ fields }) => fields.to === peer)) state.unsentTo = peer;
+    const isLazyPeer = (this.isSet('lazy') && model.canCreateChats) || state.unsentTo === peer;
+    const isLazy = peer ? isLazyPeer : this.createChat || (isShared && chat);
     const isSame = state.pending?.placeholder.id === placeholderId(target) && !(state.hadChat && !chat);
     if (!isLazy) state.pending = undefined;
     else if (!isSame) state.pending = this.#newPending(model, target);

@@ -20,8 +20,10 @@ export class ParleyChatList extends ParleyElement {
     // The target also requests chats, for example after the user has forwarded a message.
     const select = (/** @type {Event} */ e) => {
       if (e.target !== this && e.target !== this.#target) return;
-      this.chat = /** @type {CustomEvent} */ (e).detail.chat;
-      this.#target?.removeAttribute('peer');
+      const { chat, peer } = /** @type {CustomEvent} */ (e).detail;
+      this.chat = chat;
+      if (peer) this.#target?.setAttribute('peer', peer);
+      else this.#target?.removeAttribute('peer');
       this.#target?.setAttribute('chat', this.chat);
     };
     this.getRootNode().addEventListener('parley-open', select, { signal: model.signal, capture: true });

@@ -271,7 +271,7 @@ export class ParleyElement extends Base {
 
   /** @param {Client} client @param {string} storage */
   #start(client, storage) {
-    const model = new Model({ requestChat: (chat) => this.emit('parley-open', { chat }) });
+    const model = new Model({ requestChat: (chat, peer) => this.emit('parley-open', { chat, ...(peer && { peer }) }) });
     this.#model = model;
     model.dom.add(this.#root);
     model.onChange(() => {

@@ -362,7 +362,7 @@ export const countUnsent = (/** @type {Model} */ model) =>
 export const countSends = (items) => items.filter(({ type }) => type === 'send').length;
 
 /** Returns the messages that the page's chats have not yet given to the client. @param {Model} model @returns {Pending[]} */
-export function heldMessages(model) {
+function heldMessages(model) {
   return [...model.siblings].flatMap((one) => {
     const uploading = one.state(State).uploads.map(({ item, files }) => ({
       ...item,
@@ -371,12 +371,17 @@ export function heldMessages(model) {
     return inSendOrder(one, [...one.unsent.items, ...uploading]);
   });
 }
+/** Returns the client's outbox, followed by the uploads and the messages that wait for them. @param {Model} model */
+export function unsentMessages(model) {
+  const held = heldMessages(model);
+  return held.length > 0 ? [...model.client.pending, ...held] : model.client.pending;
+}
 /** A <parley-chat-list> has its own model, and its client does not report these messages. @param {Model} model */
 function updateLists(model) {
   const state = model.state(State);
   const before = state.listed;
   state.listed = heldMessages(model)
-    .flatMap(({ id, error }) => [id, !error])
+    .flatMap(({ id, fields, error }) => [id, fields.chat, !error])
     .join();
   if (state.listed !== before) for (const list of model.siblings) if (!list.showsMessages) list.changed();
 }

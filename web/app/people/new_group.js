@@ -47,7 +47,7 @@ export function openNewGroup(model, kind) {
     } catch (error) {
       isBusy = false;
       if (isShown()) picker.box.setProblem(errorMessage(/** @type {Error} */ (error)));
-      else showError(model, error);
+      else if (Object(error).name !== 'cancelled') showError(model, error); // the user has discarded it
     }
   }
   const submit = (/** @type {Event} */ e) => {

@@ -108,7 +108,8 @@ export type SelectActions<M = Metadata> = (
 /** All events bubble. */
 export interface ParleyEventMap {
   /** The user has selected or created a chat, or has gone back (`chat` is empty). */
-  'parley-open': CustomEvent<{ chat: string }>;
+  /** For a chat that an unsent message will create, `chat` is empty. If it is a direct chat, `peer` is set. */
+  'parley-open': CustomEvent<{ chat: string; peer?: string }>;
   /** The login has failed, or the chat cannot be opened. */
   'parley-error': CustomEvent<{ error: Error }>;
   /** The element's `unread` is known, or has changed. */

@@ -3,6 +3,7 @@ import { isFromBlocked } from './blocked.js';
 import { isDeletedFromList } from './deleted_chats.js';
 import { authorLabel, describe, textOf } from './format.js';
 import { t } from './texts.js';
+import { forwardedContent } from './unsent.js';
 
 /** @typedef {import('../index.js').Chat} Chat */
 /** @typedef {import('../index.js').Pending} Pending */
@@ -75,14 +76,16 @@ export function inOrder({ client }, chats, pending = client.pending) {
  * @param {string} draft
  * @param {import('../index.js').Message | null} [last] `chat.last`, unless that message is `hidden`.
  * @param {Pending[]} [pending]
+ * @param {import('../index.js').Message | null} [source] The message that the last unsent one forwards.
  * @returns {{text: string, sender?: string, isDraft?: boolean, isRejected?: boolean}}
  */
-export function previewOf({ client, me, names }, chat, draft, last, pending = client.pending) {
+export function previewOf({ client, me, names }, chat, draft, last, pending = client.pending, source = undefined) {
   if (chat.request) return { text: chat.kind === 'direct' ? t.wantsToTalk : t.invites };
   if (draft) return { text: draft, isDraft: true };
   const unsent = pending.findLast((item) => isChatSend(item) && item.fields.chat === chat.id);
   if (unsent) {
-    const text = unsent.fields.forward ? t.aForwarded : textOf(unsent.fields);
+    const { fields } = unsent;
+    const text = textOf(fields.forward ? forwardedContent(fields.forward, source) : fields);
     return unsent.error ? { text, isRejected: true } : { text, sender: t.You };
   }
   if (!last) return { text: chat.unavailable && !chat.last ? t.notAvailable : '' };

@@ -1,8 +1,9 @@
 // One row of the list. It renders only if one of its own props changes.
 import { memo, useCallback, useMemo } from 'react';
 import { useClient } from '../../../react/index.js';
-import { t } from '../../../view/texts.js';
+import { forwardedContent } from '../../../view/unsent.js';
 import { useOptionalFeature, useParts } from '../contexts.js';
+import { useForwardSource } from '../photo/use_message.js';
 import { DayRow, EdgeRow, EventRow, RepliesRow, RunRow, UnreadRow } from './dividers.jsx';
 import { useList } from './list_context.js';
 import { useStreamed } from './streams.js';
@@ -18,14 +19,16 @@ import { SwipeToReply } from './swipe.jsx';
  * @param {Pending} pending
  * @param {string} sender
  * @param {Message} [replied]
+ * @param {Message} [source] The message that it forwards.
  * @returns {Message}
  */
-function messageOf({ id, atMs, fields }, sender, replied) {
+function messageOf({ id, atMs, fields }, sender, replied, source) {
   const { chat = '', contentType, attachments, mentions, mentionAll, metadata, threadOnly, replyTo, poll } = fields;
-  const body = fields.forward ? t.aForwarded : fields.body;
+  const { body, forward } = fields;
   const quote = replyTo ? { ...replied, seq: replyTo } : undefined;
   const content = { body, contentType, attachments, mentions, mentionAll, metadata, threadOnly, quote, poll };
-  return { chat, seq: 0, messageId: '', clientMsgId: id, tsMs: atMs, kind: 'text', sender, ...content };
+  const shown = forward ? forwardedContent(forward, source) : content;
+  return { chat, seq: 0, messageId: '', clientMsgId: id, tsMs: atMs, kind: 'text', sender, ...shown };
 }
 
 /** @param {import('./types.js').MessageRowData} props */
@@ -34,9 +37,10 @@ function MessageRow({ message: listed, pending, replied, isNext, isHighlighted =
   const stored = useStreamed(listed);
   const me = useClient().user;
   const { traits, openMenu } = useList();
+  const source = useForwardSource(pending);
   const message = useMemo(
-    () => stored ?? messageOf(/** @type {Pending} */ (pending), me, replied),
-    [stored, pending, me, replied],
+    () => stored ?? messageOf(/** @type {Pending} */ (pending), me, replied, source),
+    [stored, pending, me, replied, source],
   );
   const onLongPress = useCallback(() => openMenu(message), [openMenu, message]);
   const row = (

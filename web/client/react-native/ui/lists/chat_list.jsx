@@ -21,9 +21,10 @@ import { Placeholder } from './placeholder.jsx';
 import { targetOf } from './preview.js';
 import { useRowViewer } from './row_viewer.js';
 import { useActionsWithSearch } from './search.jsx';
+import { UnsentGroup } from './unsent_group.jsx';
 
 /**
- * @typedef {import('../../../index.js').Chat} Chat
+ * @typedef {import('../../../view/unsent.js').ListedChat} Chat
  * @typedef {import('../index.js').ChatListProps} ChatListProps
  * @typedef {{current: {open(chat: Chat): void, showMenu(chat: Chat, title: string): void}}} Handlers
  */
@@ -65,7 +66,12 @@ function Rows({ chats, hasButton, onOpenChat }) {
     showMenu: (chat, title) => overlay.menu({ title, actions: actionsOf(chat) }),
   });
   const renderItem = useCallback(
-    (/** @type {{item: Chat}} */ { item }) => <StableItem chat={item} handlers={handlers} />,
+    (/** @type {{item: Chat}} */ { item }) =>
+      item.creation ? (
+        <UnsentGroup chat={item} creation={item.creation} />
+      ) : (
+        <StableItem chat={item} handlers={handlers} />
+      ),
     [handlers],
   );
   return (

@@ -11,6 +11,7 @@ import { useFeature, useTexts } from '../contexts.js';
 import { titleOf } from '../../../view/titles.js';
 import { useClientValue, useViewer } from '../viewer.js';
 import { useHiddenRequests, useVisibleThreads } from './hidden_requests.js';
+import { useUnsentGroups } from './unsent_group.jsx';
 
 /** @typedef {import('../../../index.js').Chat} Chat */
 /** @typedef {'all' | 'unread' | 'archived' | 'hidden'} Folder */
@@ -41,6 +42,7 @@ export function useFilter() {
   const [text, setText] = useState('');
   const [folder, setFolder] = useState(/** @type {Folder} */ ('all'));
 
+  const groups = useUnsentGroups();
   const all = [...useEndedRows(), ...useChats()];
   const isLoading = useClientValue('me', ({ me }) => me.loading); // belongsInList() reads it
   // An unread thread returns a cleared chat to the list.
@@ -50,7 +52,8 @@ export function useFilter() {
   const listed = all
     .filter((chat) => chat.pendingMessage || belongsInList(viewer, chat))
     .map((chat) => (hidden.has(chat.id) ? withoutBadge(chat) : chat));
-  const chatsIn = (/** @type {Folder} */ name) => listed.filter((chat) => FOLDERS[name](chat, hidden.has(chat.id)));
+  const rows = [...groups, ...listed];
+  const chatsIn = (/** @type {Folder} */ name) => rows.filter((chat) => FOLDERS[name](chat, hidden.has(chat.id)));
   const archivedCount = chatsIn('archived').length;
   const hiddenCount = chatsIn('hidden').length;
   if ((folder === 'archived' && archivedCount === 0) || (folder === 'hidden' && hiddenCount === 0)) setFolder('all');
@@ -59,7 +62,7 @@ export function useFilter() {
   const query = hasSearch ? fold(text.trim()) : '';
   const matches = (/** @type {Chat} */ chat) => fold(`${titleOf(viewer, chat)} ${chat.peer}`).includes(query);
   return {
-    chats: query ? listed.filter((chat) => matches(chat) && !hidden.has(chat.id)) : chatsIn(folder),
+    chats: query ? rows.filter((chat) => matches(chat) && !hidden.has(chat.id)) : chatsIn(folder),
     listed,
     isLoading,
     archivedCount,

@@ -6,8 +6,10 @@ import { findMessage } from '../../../view/find_message.js';
 import { textOf } from '../../../view/format.js';
 import { markOf } from '../../../view/marks.js';
 import { RepeatedLoad } from '../../../view/retry.js';
+import { forwardedContent } from '../../../view/unsent.js';
 import { useFeature, useTexts } from '../contexts.js';
 import { useIsFromBlocked } from '../people/blocking.js';
+import { useForwardSource } from '../photo/use_message.js';
 import { useRowViewer } from './row_viewer.js';
 
 /**
@@ -57,10 +59,10 @@ function useLastVisible({ id, last }) {
   return found.before === before ? found.message : undefined;
 }
 
-/** @param {AllTexts} t @param {Pending} pending @returns {Preview} */
-function pendingPreview(t, { fields, files, error, sent }) {
+/** @param {AllTexts} t @param {Pending} pending @param {Message} [source] @returns {Preview} */
+function pendingPreview(t, { fields, files, error, sent }, source) {
   const message = { ...fields, attachments: files?.map((file) => ({ ...file, ref: '' })) ?? fields.attachments };
-  const text = fields.forward ? t.aForwarded : textOf(message);
+  const text = textOf(fields.forward ? forwardedContent(fields.forward, source) : message);
   if (error) return { text, sender: t.You };
   return { text, sender: t.You, mark: sent ? 'sent' : 'sending' };
 }
@@ -74,7 +76,8 @@ export function usePreview(chat) {
   const viewer = useRowViewer(last);
   const client = useClient();
   useIsFromBlocked(last); // previewOf() reads the blocked users
-  if (chat.pendingMessage && !draft) return pendingPreview(t, chat.pendingMessage);
+  const source = useForwardSource(chat.pendingMessage);
+  if (chat.pendingMessage && !draft) return pendingPreview(t, chat.pendingMessage, source);
 
   const preview = previewOf({ ...viewer, client: withoutOutbox(client) }, chat, draft, last);
   if (chat.request || draft || last?.kind !== 'text' || last.deleted || last.sender !== viewer.me) return preview;

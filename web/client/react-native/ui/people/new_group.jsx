@@ -29,12 +29,11 @@ export function NewGroup({ isEncrypted, onCreated }) {
     });
     if (typed === undefined) return;
     if (!client.connection.live) overlay.notify(t.beginsLater);
-    const { chat } = await client.createGroup(
-      sanitizeName(typed) || initial,
-      users,
-      isEncrypted ? { encrypted: true } : {},
-    );
-    onCreated(chat);
+    const options = isEncrypted ? { encrypted: true } : {};
+    const created = await client.createGroup(sanitizeName(typed) || initial, users, options).catch((error) => {
+      if (error.name !== 'cancelled') throw error; // the user has discarded it in the chat list
+    });
+    if (created) onCreated(created.chat);
   }
 
   return <PeoplePicker actionOf={() => t.nextStep} onSubmit={create} />;

@@ -54,3 +54,25 @@ export function useMessage(chat, seq) {
 
   return { ...state, retry };
 }
+
+/** Loads the message that an unsent one forwards. @param {import('../../../index.js').Pending} [pending] */
+export function useForwardSource(pending) {
+  const client = useClient();
+  const { chat, seq } = pending?.fields.forward ?? {};
+  const [source, setSource] = useState(/** @type {Message | undefined} */ (undefined));
+  useEffect(() => {
+    if (!chat) return;
+    let isCurrent = true;
+    /** @param {Message} [message] */
+    const show = (message) => {
+      if (isCurrent && message?.chat === chat && message?.seq === seq) setSource(message);
+    };
+    fetchMessage(client, chat, seq).then(show, () => {});
+    const stop = client.on('changed', show);
+    return () => {
+      isCurrent = false;
+      stop();
+    };
+  }, [client, chat, seq]);
+  return source;
+}
