@@ -12,6 +12,8 @@ mesh_fault cmd_moderation_read_ban(cmd_user *u, const char *user, json_t **ban_p
 /* Adds one page of the tenant's bans to the object `page`, as cmd_directory_list does. An item also has the user's
  * `id`. */
 mesh_fault cmd_moderation_list_bans(cmd_user *u, const char *tenant, const char *after, json_t *page);
+/* Bans the user permanently. A permanent ban stays unchanged, and a temporary one keeps its reason. */
+mesh_fault cmd_moderation_ban(cmd_user *u, const char *user, const char *reason);
 /* Bans the user permanently, and keeps the reason of an existing ban. The stores then delete the user's messages and
  * reactions in the background, and unlist the rooms that only this user runs. */
 mesh_fault cmd_moderation_ban_and_clean(cmd_user *u, const char *user);

@@ -31,6 +31,7 @@ typedef struct selection {
     json_t *by_sender;   /* each sender's `of_sender` */
     json_t *full_chats, *unavailable;
     chat_count chat; /* of the latest report */
+    json_t *in_chat; /* the number of that chat's reports about each sender */
     size_t total, senders;
     ranked *newest; /* the items up to the end of the page, newest first */
     size_t n, capacity;
@@ -47,6 +48,7 @@ static void count_in_chat(selection *s, const Mesh__Entry *entry)
 {
     if (strcmp(s->chat.id.s, entry->chat) != 0) {
         s->chat = (chat_count){ 0 };
+        json_object_clear(s->in_chat);
         (void)snprintf(s->chat.id.s, sizeof s->chat.id.s, "%s", entry->chat);
     }
     if (entry->seq <= s->chat.last_seq) {
@@ -55,6 +57,12 @@ static void count_in_chat(selection *s, const Mesh__Entry *entry)
     s->chat.last_seq = entry->seq;
     if (++s->chat.open == MESH_REPORTS_CHAT) {
         json_array_append_new(s->full_chats, json_pack("{ss sI}", "id", entry->chat, "open", (json_int_t)s->chat.open));
+    }
+    const json_int_t of_sender = json_integer_value(json_object_get(s->in_chat, entry->sender)) + 1;
+    json_object_set_new(s->in_chat, entry->sender, json_integer(of_sender));
+    if (of_sender == MESH_REPORTS_SENDER) {
+        json_array_append_new(s->full_chats,
+                              json_pack("{ss sI ss}", "id", entry->chat, "open", of_sender, "sender", entry->sender));
     }
 }
 
@@ -150,6 +158,7 @@ static selection select_reports(cmd_user *u, const cmd_report_filter *filter, cm
 {
     selection s = { .filter = filter, .search = search, .named = named };
     s.by_sender = json_object();
+    s.in_chat = json_object();
     s.full_chats = json_array();
     s.unavailable = json_array();
     s.capacity = (filter->page + 1) * CMD_REPORT_PAGE_ITEMS;
@@ -170,6 +179,7 @@ static void release(selection *s)
     }
     free(s->newest);
     json_decref(s->by_sender);
+    json_decref(s->in_chat);
     json_decref(s->full_chats);
     json_decref(s->unavailable);
 }

@@ -26,7 +26,7 @@ typedef struct cmd_report_filter { /* An empty string selects all. */
  * - `total` and `senders`: the number of matching reports, and of their senders.
  * - `page` and `pages`: the number of this page, which is at most the last one, and the number of pages.
  * - `full_chats`: the chats in the scope that accept no further report, each with `id` and `open`. They are listed
- *   whatever the rest of the filter is.
+ *   whatever the rest of the filter is. An item with `sender` applies only to reports about that user.
  * - `has_unsearched_names`: true if the search could not read the current names of all senders in time.
  * - `unavailable`: the shards that could not be read. */
 json_t *cmd_report_page_read(cmd_user *u, const cmd_report_filter *filter);

@@ -39,15 +39,4 @@ cmd_review_result cmd_report_review_photo(cmd_user *u, const cmd_report_ref *ref
  * can be repeated. */
 cmd_review_result cmd_report_review_close(cmd_user *u, const cmd_report_ref *ref, bool bans, bool deletes);
 
-/* Returns the user as whom an operator acts in the tenant of this user or chat. */
-mesh_qid cmd_report_review_admin_of(const char *qid);
-
-typedef struct cmd_report_admin {
-    mesh_qid user;
-    Mesh__ApiKey key;
-} cmd_report_admin;
-/* Addresses msg to the chat, with admin access (store/apply/model/admin.h). Returns the user that its body must name.
- * `admin` provides the memory. */
-char *cmd_report_review_as_admin(cmd_report_admin *admin, char *chat, Mesh__Msg *msg);
-
 #endif

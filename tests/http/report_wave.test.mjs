@@ -258,3 +258,22 @@ test("report.resolve closes one sender's reports on all shards, in bounded steps
   await audited('action=report.resolve on=spammer result=200');
   await counts(STALKERS.length + 1);
 });
+
+test("a review's ban leaves a permanent ban unchanged, and keeps the reason of a temporary one", async (t) => {
+  const moderator = await startConsole(cluster.data, '--moderate');
+  t.after(moderator.stop);
+  const tenant = family.tenant('org-review');
+  for (const [user, untilMs] of [
+    ['forever', undefined],
+    ['awhile', Date.UTC(2100, 0, 1)],
+  ]) {
+    const id = `org-review/${user}`;
+    await report(tenant, user, 'bob');
+    await tenant.call('user.ban', { user, reason: 'fraud', untilMs });
+    const before = (await moderator.get('/user/ban', { user: id })).ban;
+    const [open] = await moderator.reports({ sender: id });
+    assert.equal(await moderator.close(open, { ban: 'on' }), '200');
+    const { ban } = await moderator.get('/user/ban', { user: id });
+    assert.deepEqual(ban, { ts_ms: untilMs ? ban.ts_ms : before.ts_ms, until_ms: 0, reason: 'fraud' });
+  }
+});

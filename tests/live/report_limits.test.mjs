@@ -7,6 +7,7 @@ import { startConsole } from '../lib/console.mjs';
 import { Backend } from '../lib/user_export.mjs';
 
 const CHAT_LIMIT = 500; // MESH_REPORTS_CHAT
+const SENDER_LIMIT = 100; // MESH_REPORTS_SENDER
 const LONGEST_REASON = '😡'.repeat(500);
 const SENDERS = Array.from({ length: 50 }, (_, i) => `sender${i}`);
 const REPORTERS = Array.from({ length: 25 }, (_, i) => `reporter${i}`);
@@ -64,4 +65,17 @@ test('a further version of a reported message does not count toward a full chat'
   await backend.call('report', { as, chat, seq });
   const { total, full_chats } = await desk.get('/reports');
   assert.deepEqual([total, full_chats], [CHAT_LIMIT, []]);
+});
+
+test('the console shows a sender about whom a chat accepts no more reports', async () => {
+  const reporters = Array.from({ length: SENDER_LIMIT + 1 }, (_, i) => `witness${i}`);
+  ({ chat } = await backend.call('chat.create', { as: 'eve', name: 'Market', members: reporters }));
+  const full = async () => (await desk.get('/reports')).full_chats.filter(({ sender }) => sender);
+  await Promise.all(reporters.slice(2).map((reporter) => reportNewMessage('eve', reporter)));
+  assert.deepEqual(await full(), []);
+  await reportNewMessage('eve', reporters[1]);
+  await assert.rejects(reportNewMessage('eve', reporters[0]), /open reports/);
+  assert.deepEqual(await full(), [
+    { id: `default/${chat}`, open: SENDER_LIMIT, sender: 'default/eve', name: 'Market' },
+  ]);
 });

@@ -472,10 +472,17 @@ test('a full chat has a warning, which leads to its reports', async (t) => {
   const [{ chat: id }] = await moderator.reports({ sender: 'default/rex' });
   await desk.route(/\/reports\?/, async (route) => {
     const json = await (await route.fetch()).json();
-    await route.fulfill({ json: { ...json, full_chats: [{ id, name: 'Town square', open: 500 }] } });
+    const full_chats = [
+      { id, name: 'Town square', open: 500 },
+      { id, open: 100, sender: 'default/rex' },
+    ];
+    await route.fulfill({ json: { ...json, full_chats } });
   });
   await press('Refresh');
   await shows(desk, '#full-chats', /Town square.*This chat is full, with 500 open reports/);
+  await shows(desk, '#full-chats', 'default/rex: This chat has 100 open reports about this sender.');
+  await press(`Show reports: ${id} default/rex`);
+  await shows(desk, '#filtered-sender', 'default/rex');
   await press(`Show reports: ${id}`);
   await shows(desk, '#reports-state', 'Matching reports: 3.');
   assert.deepEqual(await findings(desk), []);

@@ -9,7 +9,7 @@ import { options, showView } from './views.js';
 
 /**
  * @typedef {import('./reports.js').Report} Report
- * @typedef {{ id: string, name?: string, open: number }} FullChat
+ * @typedef {{ id: string, name?: string, open: number, sender?: string }} FullChat
  * @typedef {{ reports: Report[], total: number, senders: number, page: number, pages: number, full_chats: FullChat[],
  *   has_unsearched_names: boolean, unavailable: number[] }} Page
  * @typedef {{ text: string, tenant: string, sender: string, page: number }} Filter Each entry of the browser's history has one.
@@ -70,10 +70,11 @@ function reasonsOf({ open, reasons, more_reasons }) {
 }
 
 /** @param {FullChat} chat */
-function warningOf({ id, name, open }) {
-  const text = element('p', {}, ...userOf(id, name), element('br', {}), t.fullChat(formatNumber(open)));
-  const button = plainButton(t.showReports, () => go({ ...ALL, text: id }));
-  button.setAttribute('aria-label', `${t.showReports}: ${id}`);
+function warningOf({ id, name, open, sender = '' }) {
+  const limit = sender ? [...userOf(sender), ': ', t.fullSender(formatNumber(open))] : [t.fullChat(formatNumber(open))];
+  const text = element('p', {}, ...userOf(id, name), element('br', {}), ...limit);
+  const button = plainButton(t.showReports, () => go({ ...ALL, text: id, sender }));
+  button.setAttribute('aria-label', `${t.showReports}: ${id} ${sender}`.trim());
   return element('li', {}, text, button);
 }
 

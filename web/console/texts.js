@@ -97,6 +97,10 @@ const en = {
   fullChat: /** @type {Template} */ (
     (count) => `This chat is full, with ${count} open reports. No further message can be reported until you close some.`
   ),
+  fullSender: /** @type {Template} */ (
+    (count) =>
+      `This chat has ${count} open reports about this sender. Reports about further messages are refused until you close some.`
+  ),
   search: 'Search',
   newer: 'Newer',
   older: 'Older',
@@ -320,6 +324,8 @@ const ar = {
   moreReasons: 'وأسباب أخرى',
   fullChat: (count) =>
     `بلغت هذه المحادثة حد البلاغات المفتوحة (${count}). لا يمكن الإبلاغ عن رسالة أخرى حتى تغلق بعضها.`,
+  fullSender: (count) =>
+    `بلغت البلاغات المفتوحة عن هذا المرسل حدّها في هذه المحادثة (${count}). تُرفض البلاغات عن رسائله الأخرى حتى تغلق بعضها.`,
   search: 'بحث',
   newer: 'الأحدث',
   older: 'الأقدم',
