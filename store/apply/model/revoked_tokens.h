@@ -13,8 +13,8 @@
  * and only its issue time identifies it. The user's earlier bare tokens end with it.
  *
  * From level 16, a revocation also records whether it is a *logout*: `device.logout`, `account.logout`,
- * `account.delete` or an erasure. A client erases its data when a logout has ended its token, so no other revocation may count as
- * one. The logout of a device counts only for that device, although it may end the tokens of others.
+ * `account.delete` or an erasure. A client erases its data when a logout has ended its token, so no other revocation
+ * may count as one. The logout of a device counts only for that device, although it may end the tokens of others.
  *
  * The one-time code in a login link is a token that is revoked when it is first used. Records of tokens and codes that
  * have expired are removed to make space. */
