@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
-import { tapSettled } from './lib/app.mjs';
+import { field, tapSettled } from './lib/app.mjs';
 import { button, caughtUp, INPUT, message, setUp } from './lib/conversations.mjs';
 import { openComplete } from './lib/media.mjs';
 import { checkTargets } from './lib/targets.mjs';
@@ -47,6 +47,36 @@ test("an agent's message names the agent, and a translation gives way to the ori
   await phone.longPress({ role: 'link' }); // unlike the row, a link opens the menu with the message that it displays
   await tapSettled(phone, 'Edit');
   await phone.see({ ...INPUT, text: 'Bis **morgen** https://example.org' });
+});
+
+test('Copy, quotes, pins, the list and search results show the translation and the agent', async (t) => {
+  const patch = await newPatcher('interpreter');
+  const { phone, chat } = await openComplete(t, world, 'eva');
+  const agent = world.server.command('token', 'bob', '--agent', 'Calendar', '--send');
+  const { seq } = await call(agent, 'send', { chat, body: 'Termin verschoben' });
+  await patch(chat, seq, { 'parley.translations': { en: 'Meeting moved' } });
+  await call(world.server.token('bob'), 'message.pin', { chat, seq });
+  const line = 'bob \\(via Calendar\\): Meeting moved';
+  await phone.see(button(new RegExp(`^Pinned.*${line}`)));
+  const copies = async (text) => {
+    await phone.see(message(text));
+    await phone.settle();
+    await phone.longPress(message(text));
+    await tapSettled(phone, 'Copy text');
+    await phone.until(`"${text}" is copied`, () => phone.readClipboard() === text);
+  };
+  await copies('Meeting moved');
+  await tapSettled(phone, button('Translated · Show original'));
+  await copies('Termin verschoben');
+
+  await phone.setProps({ screen: 'ChatList', params: {} });
+  await phone.see({ testID: 'chat-bob', label: new RegExp(line) });
+  await phone.setProps({ screen: 'Search' });
+  await phone.fill(field('Search messages'), 'verschoben');
+  await phone.see({ testID: `found-${chat}-${seq}`, label: new RegExp(line) });
+  await call(world.server.token('eva'), 'send', { chat, body: 'Fine', reply_to: seq });
+  await phone.setProps({ screen: 'Chat', params: { chat } });
+  await phone.see({ label: new RegExp(`^Reply.* ${line}`) });
 });
 
 test('a click waits for the connection, the outcome replaces the buttons, and a forged card has none', async (t) => {

@@ -13,6 +13,7 @@ import {
   closeChat,
   confirmed,
   login,
+  numbered,
   openChat,
   restart,
   say,
@@ -96,6 +97,53 @@ test('a translation has a way to the original and back, and an edit starts from 
   await confirmed(page);
   await see('.bubble.mine .meta', 'edited');
   assert.equal(await page.locator('.translation').count(), 0);
+});
+
+test('Copy, the list, quotes, pins, threads and search results show the translation and the agent', async () => {
+  const { chat: direct } = await ann('send', { to: 'bob', body: 'Hi' });
+  const agent = agentToken('bob', 'Calendar');
+  const { seq } = await call(agent, 'send', { client_msg_id: 'b', chat: direct, body: 'Termin verschoben' });
+  const metadata_patch = { 'parley.translations': { en: 'Meeting moved' } };
+  await backend('message.edit', { chat: direct, seq, metadata_only: true, metadata_patch });
+  await bob('message.pin', { chat: direct, seq });
+  const line = 'Bob (via Calendar): Meeting moved';
+  await see('.chats .preview', line);
+  await page.locator(`.chats [data-chat="${direct}"]`).click();
+  await see('#pinned', line);
+
+  await page.evaluate(() => (navigator.clipboard.writeText = async (text) => (window.copied = text)));
+  const copies = async (text) => {
+    await choose(page, text, 'Copy text');
+    await until(`"${text}" is copied`, async () => (await page.evaluate(() => window.copied)) === text);
+  };
+  await copies('Meeting moved');
+  await button('Show original').click();
+  await copies('Termin verschoben');
+  await choose(page, 'Termin verschoben', 'Reply');
+  await see('#about-text', 'Meeting moved');
+  await say(page, 'Fine');
+  await see('.bubble[data-seq] .quoted', 'Meeting moved');
+
+  await ann('send', { chat: direct, body: 'When?', reply_to: seq, thread_only: true });
+  await page.click('#filter-threads');
+  await see('#threads', line);
+  await page.click('#filter-all');
+  await page.keyboard.press('Control+Shift+F');
+  await page.fill('#find', 'verschoben');
+  await see('.found .text', line);
+  await page.click('#panel-close');
+});
+
+test('a quote has the translation of a message that is not loaded', async () => {
+  const { chat: long } = await bob('chat.create', { name: 'Long', members: ['ann'] });
+  const send = (body, en, more) =>
+    backend('send', { as: 'bob', chat: long, body, metadata_patch: { 'parley.translations': { en } }, ...more });
+  const { seq } = await send('Wer kommt?', 'Who is coming?');
+  await Promise.all(numbered('Note', 60).map((body) => bob('send', { chat: long, body })));
+  await ann('read', { chat: long, seq: (await send('Niemand?', 'Nobody?', { reply_to: seq })).seq });
+  await page.locator('.chats button:not(:has(.badge))', { hasText: 'Nobody?' }).click();
+  await see('.quoted', 'Who is coming?');
+  await openChat(page, 'Team');
 });
 
 test('a click waits for the connection, and the outcome then replaces the buttons on every device', async () => {

@@ -2,10 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_RULES } from '../../web/client/chats.js';
-import { canClick, cardOf, clickReply, translationOf } from '../../web/client/view/annotations.js';
+import { canClick, cardOf, clickReply } from '../../web/client/view/annotations.js';
+import { previewOf } from '../../web/client/view/chat_list.js';
 import { isRead, linesOf } from '../../web/client/view/lines.js';
 import { isEdited } from '../../web/client/view/media/metadata.js';
+import { quotedMessage, shownOf } from '../../web/client/view/shown.js';
 import { setTranslations } from '../../web/client/view/texts.js';
+import { translationOf } from '../../web/client/view/translations.js';
 
 const YES = { id: 'yes', label: 'Approve' };
 const patched = (metadata, more) => ({
@@ -49,6 +52,27 @@ test('malformed, empty and needless translations are ignored', () => {
   const poll = { body: 'Tea?\n1️⃣ Yes\n2️⃣ No', poll: { options: 2 } };
   assert.equal(translationOf(translated({ de: 'Tee?' }, poll), 'de'), undefined);
   assert.ok(translationOf(translated({ de: 'Tee?\n1️⃣ Ja\n2️⃣ Nein' }, poll), 'de'));
+});
+
+const READER = { me: 'ann', names: { labelOf: () => 'Bob' }, client: { me: { blocked: [] }, pending: [] } };
+const GERMAN = translated({ en: 'See you' }, { kind: 'text', sender: 'bob', body: 'Bis morgen' });
+
+test('a preview has the translation, and names an agent even where it omits the person', () => {
+  assert.deepEqual(shownOf(READER, GERMAN), { author: 'Bob', body: 'See you', text: 'See you' });
+  assert.equal(shownOf(READER, GERMAN, { isOriginal: true }).text, 'Bis morgen');
+  assert.equal(shownOf(READER, { ...GERMAN, system: true }).text, 'Bis morgen');
+  const preview = (last) => previewOf(READER, { kind: 'direct' }, '', last);
+  assert.deepEqual(preview(GERMAN), { text: 'See you' });
+  assert.deepEqual(preview({ ...GERMAN, via: 'Calendar' }), { text: 'See you', sender: 'Bob (via Calendar)' });
+});
+
+test('a quote has the translation of its original, unless that is outdated', () => {
+  const quoted = (quote) => shownOf(READER, quotedMessage({ sender: 'bob', ...quote }, GERMAN)).text;
+  assert.deepEqual([{ body: 'Bis' }, { body: 'Bis Montag' }, { deleted: true }].map(quoted), [
+    'See you',
+    'Bis Montag',
+    'This message was deleted',
+  ]);
 });
 
 test('only the keys that a patch wrote count, in a finished and unencrypted message', () => {

@@ -7,14 +7,19 @@ import { after, test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { Desktop } from './desktop.mjs';
 import {
+  agentToken,
+  apiKey,
   base,
   browser,
   bubble,
+  call,
   caller,
   chooseSetting,
+  closeChat,
   closeSettings,
   launching,
   login,
+  restart,
   say,
   startChat,
   token,
@@ -74,4 +79,21 @@ test('a hidden tab shows a notification, except for a blocked user, and clicking
   desktop.click(id);
   await bubble(page, 'are you there?').waitFor();
   assert.equal(await page.locator('#chat-title').textContent(), 'Ann');
+});
+
+test('a notification names the agent, and has a translation that follows its message', async () => {
+  const key = apiKey('translator', 'read,send,manage,admin');
+  await restart();
+  const page = context.pages().at(-1);
+  await page.reload();
+  await page.locator('#state:not(.off)').waitFor();
+  await closeChat(page);
+  await page.evaluate(() => (document.hasFocus = () => false));
+  const fields = { client_msg_id: 'a', to: 'bob', body: 'Termin verschoben' };
+  const { chat, seq } = await call(agentToken('ann', 'Calendar'), 'send', fields);
+  const metadata_patch = { 'parley.translations': { en: 'Meeting moved' } };
+  await call(key, 'message.edit', { client_msg_id: 'b', chat, seq, metadata_only: true, metadata_patch });
+  await until('the notification is shown', () =>
+    [...desktop.shown.values()].some(({ body }) => body.endsWith('Ann (via Calendar): Meeting moved')),
+  );
 });

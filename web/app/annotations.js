@@ -1,7 +1,9 @@
 // Renders what a backend has added to a message: its translation and its buttons.
-import { canClick, cardOf, clickReply, translationOf } from '../client/view/annotations.js';
+import { canClick, cardOf, clickReply } from '../client/view/annotations.js';
 import { t } from '../client/view/texts.js';
+import { hasTranslations, shownBody, translationOf } from '../client/view/translations.js';
 import { html } from './lit.js';
+import { Memo } from './memo.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */
@@ -10,10 +12,21 @@ import { html } from './lit.js';
 class State {
   /** @type {Set<string>} IDs of the translated messages whose original the user has chosen. */
   originals = new Set();
+  /** @type {Memo<boolean>} */
+  isTranslated = new Memo();
+}
+
+/** Returns true if a backend translates the open chat. @param {Model} model */
+export function isTranslated(model) {
+  const lists = [model.timeline.lines, model.thread.lines];
+  return model.state(State).isTranslated.get(lists, () => lists.flat().some(hasTranslations));
 }
 
 /** @param {Model} model @param {Message} message */
 const showsOriginal = (model, { messageId }) => model.state(State).originals.has(messageId);
+
+/** Returns the text that the message's bubble shows. @param {Model} model @param {Message} message */
+export const bubbleText = (model, message) => shownBody(message, showsOriginal(model, message));
 
 /** @param {Model} model @param {Message} message */
 function toggleOriginal(model, { messageId }) {

@@ -34,8 +34,8 @@ import { arrivalOfMembers, mentionsIn } from './text/mentions.js';
 import { trimBlankLines } from '../client/view/text/parser.js';
 import { activeSuggestionId, closeSuggestions, suggestionList, updateSuggestions } from './text/suggestions.js';
 import { t } from '../client/view/texts.js';
-import { isFromBlocked, visibleText } from '../client/view/blocked.js';
-import { authorLabel } from '../client/view/format.js';
+import { isFromBlocked } from '../client/view/blocked.js';
+import { shownOf } from '../client/view/shown.js';
 import { isTooLong } from '../client/view/posting.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
@@ -258,9 +258,10 @@ function banner(model, chat) {
   const { replyTo } = model.drafts.get(chat);
   if (!editing && !replyTo) return nothing;
   const about = model.find(editing?.seq ?? replyTo);
-  const what = editing ? t.editMessage : about ? t.replyTo(authorLabel(model.names, model.me, about)) : t.reply;
+  const shown = about && shownOf(model, about, { isOriginal: Boolean(editing) });
+  const what = editing ? t.editMessage : shown ? t.replyTo(shown.author) : t.reply;
   return html`<div id="about" class="about">
-    <div class="quote">${isFromBlocked(model, about) ? '' : thumbnail(model, about)}<div id="about-what" class="who">${what}</div><div id="about-text" class="quoted" dir="auto">${about ? visibleText(model, about) : ''}</div></div>
+    <div class="quote">${isFromBlocked(model, about) ? '' : thumbnail(model, about)}<div id="about-what" class="who">${what}</div><div id="about-text" class="quoted" dir="auto">${shown?.text ?? ''}</div></div>
     <button id="about-cancel" class="quiet" type="button" aria-label=${t.cancel} @click=${() => cancel(model, chat)}>${icon('x')}</button></div>`;
 }
 

@@ -14,10 +14,10 @@ import { panel } from './panel.js';
 import { openProfile } from './people.js';
 import { canRead } from '../client/view/roles.js';
 import { isAtEnd, isLaidOut, keepScroll, followLayout, placeChat } from './scroll.js';
-import { avatarOf, showError, showToast, spinner } from './text.js';
+import { avatarOf, showError, showToast, spinner, withSender } from './text.js';
 import { selectionModule } from './text/streaming.js';
 import { t } from '../client/view/texts.js';
-import { visibleText } from '../client/view/blocked.js';
+import { shownOf } from '../client/view/shown.js';
 import { subtitleOf, typingText } from '../client/view/titles.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
@@ -118,8 +118,9 @@ const typingLine = (model, chat) =>
 function pinned(model, { id, pinnedMessages }) {
   const seq = pinnedMessages.findLast((one) => !model.messageAt(id, one)?.deleted);
   const message = seq && model.messageAt(id, seq);
+  const shown = message && shownOf(model, message, { omitsPerson: true });
   return html`<button id="pinned" class="pinned" type="button" ?hidden=${!seq} data-go=${seq ?? ''}><span class="sign" role="img"
-    aria-label=${t.pinned}>${icon('pin')}</span> <span dir="auto">${message ? visibleText(model, message) : t.pinnedMessage}</span></button>`;
+    aria-label=${t.pinned}>${icon('pin')}</span> <span dir="auto">${shown ? withSender(shown.author, shown.text) : t.pinnedMessage}</span></button>`;
 }
 
 const olderMissing = () => html`<p class="event">${t.olderLater}</p>`;

@@ -9,7 +9,7 @@ import { openSearch } from './threads/open_search.js';
 import { retentionSection, timerSection } from './group_lifetime.js';
 import { guard, html, live, nothing, repeat } from './lit.js';
 import { isRemoved, muteItems } from './menus.js';
-import { visibleText } from '../client/view/blocked.js';
+import { shownOf } from '../client/view/shown.js';
 import { canForget, tagsAfterDeletion } from '../client/view/deleted_chats.js';
 import { sanitizeName } from '../client/view/names.js';
 import { openChat } from './open.js';
@@ -22,7 +22,7 @@ import { isAdminOrOwner, isPermitted, RANKS } from '../client/view/roles.js';
 import { avatar, avatarOf, showError } from './text.js';
 import { t } from '../client/view/texts.js';
 import { topicButton, topicNotes } from './topic.js';
-import { authorLabel, senderLabel, presenceText, formatTimestamp } from '../client/view/format.js';
+import { senderLabel, presenceText, formatTimestamp } from '../client/view/format.js';
 
 export { findBan } from '../client/view/member_actions.js';
 export { successionText } from '../client/view/succession.js';
@@ -128,8 +128,9 @@ function pinned(model, chat) {
   const all = chat.pinnedMessages.filter((seq) => !model.messageAt(chat.id, seq)?.hidden).reverse();
   const row = (/** @type {number} */ seq) => {
     const message = model.messageAt(chat.id, seq);
-    const words = message
-      ? html`<span class="top"><b dir="auto">${authorLabel(model.names, model.me, message)}</b> <time>${formatTimestamp(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${visibleText(model, message)}</span>`
+    const shown = message && shownOf(model, message);
+    const words = shown
+      ? html`<span class="top"><b dir="auto">${shown.author}</b> <time>${formatTimestamp(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${shown.text}</span>`
       : t.pinnedMessage;
     return html`<li><button type="button" class="found" data-found=${seq} @click=${() => openChat(model, chat.id, seq)}>${words}</button></li>`;
   };

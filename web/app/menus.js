@@ -1,4 +1,5 @@
 // Context menus for messages and chats. They open from a button, by a right click or, on touch screens, by a long press.
+import { bubbleText } from './annotations.js';
 import { edit, reply } from './composer.js';
 import { openSearch } from './threads/open_search.js';
 import { openThread, threadModule } from './threads/start.js';
@@ -179,7 +180,7 @@ function messageItems(model, chat, message, at) {
       icon: 'reply',
       run: () => (panel ? panel.replyInThread(model, message) : reply(model, chat, message)),
     },
-    may.copy && { id: 'copy', label: t.copyText, icon: 'copy', run: () => copy(model, message.body) },
+    may.copy && { id: 'copy', label: t.copyText, icon: 'copy', run: () => copy(model, bubbleText(model, message)) },
     !model.isEmbedded && { id: 'link', label: t.copyAddress, icon: 'link', run: () => copyLink(model, chat.id, seq) },
     may.edit && {
       id: 'edit',

@@ -1,6 +1,6 @@
 // Renders the rows of the message list: message bubbles, pending messages, system events and separators.
 import { truncate } from '../client/text.js';
-import { annotationDeps, buttonCard, translationParts } from './annotations.js';
+import { annotationDeps, buttonCard, isTranslated, translationParts } from './annotations.js';
 import { arePhotos, attachments, attachmentDeps, thumbnail } from './media/attachments.js';
 import { restoreToComposer } from './composer.js';
 import { trustMark } from './encryption/start.js';
@@ -20,6 +20,7 @@ import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { daysOf, foldLines, hasVanished, linesOf, runText } from '../client/view/lines.js';
 import { isFromBlocked } from '../client/view/blocked.js';
+import { quotedMessage } from '../client/view/shown.js';
 import { isReactRemoved } from './menus.js';
 import { aliasOf } from '../client/view/names.js';
 import { bubbleId, hoverBar, hoverBarKey } from './navigation/hover_bar.js';
@@ -80,25 +81,22 @@ function showWhole(model, id) {
 // ---- parts of a message ----
 
 /**
- * Returns the message that a quote refers to, which has the attachments that the quote lacks. If the quote has no text
- * to show, loads the message.
+ * Returns the message that a quote refers to, which has the attachments and translations that the quote lacks. Loads
+ * the message if the quote has no text, or may have a translation.
  * @param {Model} model
  * @param {import('../client/index.js').Quote} quote
  */
 function originalOf(model, { seq = 0, sender, body, deleted }) {
   if (deleted) return undefined;
-  return model.find(seq) ?? (sender && !body ? model.messageAt(model.openId, seq) : undefined);
+  return model.find(seq) ?? (sender && (!body || isTranslated(model)) ? model.messageAt(model.openId, seq) : undefined);
 }
 
 /** @param {Model} model @param {import('../client/index.js').Quote} quote */
 function quoted(model, quote) {
-  const { seq, body, deleted, expiresMs, sender } = quote;
+  const { seq, deleted, expiresMs, sender } = quote;
   const isBlocked = isFromBlocked(model, { ...quote, chat: model.openId }) || isFromBlocked(model, model.find(seq));
   const original = isBlocked ? undefined : originalOf(model, quote);
-  const { contentType, poll } = original ?? {};
-  const text = isBlocked
-    ? t.blockedMessage
-    : textOf({ body, deleted, expiresMs, contentType, poll, ...(!body && original) });
+  const text = isBlocked ? t.blockedMessage : textOf(quotedMessage(quote, original));
   return html`<button class="quote" type="button" data-go=${deleted && expiresMs ? nothing : seq}>${thumbnail(model, original)}<span class="who">${sender ? authorLabel(model.names, model.me, quote) : t.reply}</span><span
   class="quoted" dir="auto">${text || '…'}</span></button>`;
 }

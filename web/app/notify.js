@@ -9,7 +9,7 @@ import { hasStorage, browserStorage } from './storage.js';
 import { openThread, unreadThreads } from './threads/start.js';
 import { t } from '../client/view/texts.js';
 import { isFromBlocked } from '../client/view/blocked.js';
-import { authorLabel, describe } from '../client/view/format.js';
+import { shownOf } from '../client/view/shown.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
@@ -136,7 +136,7 @@ const isLookedAt = () => model.isActive && document.hasFocus();
 
 /** @param {Message} message */
 async function notifyLocally(message) {
-  const { client, names, me } = model;
+  const { client, me } = model;
   if (
     hasWebPush() ||
     !notificationsEnabled() ||
@@ -147,7 +147,13 @@ async function notifyLocally(message) {
     message.sender === me
   )
     return;
+  // A translation usually follows its message.
+  const stop = client.on('changed', (now) => {
+    if (now.chat === message.chat && now.seq === message.seq) message = now;
+  });
   await new Promise((done) => setTimeout(done, NOTIFY_DELAY_MS));
+  stop();
+  if (message.deleted) return;
   const chat = client.chat(message.chat);
   if (!chat || chat.request || isFromBlocked(model, message) || isQuietHours(client.me.settings.push)) return;
   const followed = message.thread ? client.thread(chat.id, message.thread) : undefined;
@@ -156,9 +162,10 @@ async function notifyLocally(message) {
     ? followed.readSeq < message.seq
     : !message.threadOnly && !isMuted && chat.readSeq < message.seq;
   if (!isNews) return;
+  const { author, text } = shownOf(model, message, { omitsPerson: chat.kind === 'direct' });
   // A notification would outlive a disappearing message, so it must not show the text.
-  const words = message.expiresMs ? t.disappearingMessage : describe(message, names, me);
-  const body = chat.kind === 'direct' ? words : `${authorLabel(names, me, message)}: ${words}`;
+  const words = message.expiresMs ? t.disappearingMessage : text;
+  const body = author ? `${author}: ${words}` : words;
   const worker = await navigator.serviceWorker.ready;
   const hash = await hashOf(PAGE, chat.id);
   worker.active?.postMessage({ title: model.titleOf(chat), body, chat: hash, thread: followed?.thread });

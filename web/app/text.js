@@ -19,7 +19,7 @@ export const composerBox = (model) => model.dom.byId(composerId(model));
  * @param {string} who
  * @param {unknown} what
  */
-export const withSender = (who, what) => html`<bdi>${who}</bdi>: ${what}`;
+export const withSender = (who, what) => (who ? html`<bdi>${who}</bdi>: ${what}` : what);
 
 /**
  * Returns a part that loads on demand, if it has loaded. Otherwise loads it, and renders again.

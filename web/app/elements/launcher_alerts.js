@@ -2,7 +2,7 @@
 // the launcher loads this module, and the launcher's own script stays small.
 import { startSound } from '../alerts/sound.js';
 import { isFromBlocked } from '../../client/view/blocked.js';
-import { authorLabel, textOf } from '../../client/view/format.js';
+import { shownOf } from '../../client/view/shown.js';
 import { html, nothing, render } from '../lit.js';
 import { tabStorage } from '../storage.js';
 import { t } from '../../client/view/texts.js';
@@ -50,9 +50,10 @@ function preview(model, launcher) {
     tabStorage.setItem(DISMISSED, id);
     model.changed();
   };
+  const { author, text } = shownOf(model, reply);
   return html`<div id="preview" part="preview">
-    <button id="preview-open" type="button" @click=${() => button.click()}><b dir="auto">${authorLabel(model.names, model.me, reply)}</b>
-      <span dir="auto">${[...textOf(reply)].slice(0, TEXT_MAX).join('')}</span></button>
+    <button id="preview-open" type="button" @click=${() => button.click()}><b dir="auto">${author}</b>
+      <span dir="auto">${[...text].slice(0, TEXT_MAX).join('')}</span></button>
     <button id="preview-close" type="button" aria-label=${launcher.getAttribute('close-label') || t.close} @click=${dismiss}><svg
       viewBox="0 0 24 24" aria-hidden="true"><path d="M5 5l14 14M19 5 5 19"/></svg></button></div>`;
 }

@@ -2,6 +2,7 @@
 import { senderLabel } from '../../client/view/format.js';
 import { loadReactors, reactionRemovals } from '../../client/view/reactors.js';
 import { locale, t } from '../../client/view/texts.js';
+import { shownBody } from '../../client/view/translations.js';
 import { html } from '../lit.js';
 import { openMenu } from '../popup.js';
 import { openList } from '../popup_views.js';
@@ -31,9 +32,9 @@ function reactorsOf(model, message) {
 const nameOf = (/** @type {Model} */ model, /** @type {string} */ user) => senderLabel(model.names, model.me, user);
 
 /** Returns the option's text for a vote, and otherwise the reaction. @param {Message} message @param {string} reaction */
-const labelOf = ({ poll, body = '' }, reaction) =>
-  (poll &&
-    body
+const labelOf = (message, reaction) =>
+  (message.poll &&
+    shownBody(message)
       .split('\n')
       .findLast((line) => line.startsWith(reaction))
       ?.slice(reaction.length)) ||

@@ -1,6 +1,5 @@
 // The two lines by which a list shows a thread: its root and the user's draft, or else its newest reply.
-import { visibleText } from '../../client/view/blocked.js';
-import { authorLabel } from '../../client/view/format.js';
+import { shownOf } from '../../client/view/shown.js';
 import { html } from '../lit.js';
 import { withSender } from '../text.js';
 import { t } from '../../client/view/texts.js';
@@ -15,10 +14,11 @@ class State {
 }
 
 /** @param {Model} model @param {import('../../client/index.js').Message | null} [message] */
-const previewOf = (model, message) =>
-  message && !hasVanished(message)
-    ? withSender(authorLabel(model.names, model.me, message), visibleText(model, message))
-    : '';
+function previewOf(model, message) {
+  if (!message || hasVanished(message)) return '';
+  const { author, text } = shownOf(model, message);
+  return withSender(author, text);
+}
 
 /**
  * Starts to load the messages that are missing, and renders again when they arrive.

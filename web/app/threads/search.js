@@ -10,7 +10,8 @@ import { openChat, openPanel } from '../open.js';
 import { avatarOf, withSender } from '../text.js';
 import { plainText } from '../../client/view/text/parser.js';
 import { t } from '../../client/view/texts.js';
-import { authorLabel, formatTimestamp } from '../../client/view/format.js';
+import { formatTimestamp } from '../../client/view/format.js';
+import { shownOf } from '../../client/view/shown.js';
 import { MessageSearch } from '../../client/view/message_search.js';
 import { SearchFilters } from './search_filters.js';
 
@@ -97,10 +98,10 @@ export function marked(words, text) {
 export function foundMessage(model, { words, scope, isFiltered }, chat, message) {
   addStyles(STYLES);
   const { sender, tsMs = 0 } = message;
-  const { body = '', attachments = [] } = isFromBlocked(model, message) ? { body: t.blockedMessage } : message;
-  const who = authorLabel(model.names, model.me, message);
-  const title = scope ? who : model.fullTitleOf(chat);
-  const isPlain = scope || (chat.kind === 'direct' && sender !== model.me);
+  const omitsPerson = !scope && chat.kind === 'direct' && sender !== model.me;
+  const { author, body } = shownOf(model, message, { omitsPerson });
+  const attachments = isFromBlocked(model, message) ? [] : (message.attachments ?? []);
+  const title = scope ? author : model.fullTitleOf(chat);
   const files = attachments
     .map(({ name = '', preview }) => (preview ? '' : sanitizeName(name)))
     .filter((name) => name && (isFiltered || marks(name, words).length > 0))
@@ -110,7 +111,7 @@ export function foundMessage(model, { words, scope, isFiltered }, chat, message)
   const isMatchLost = marks(plain, words).length === 0 && marks(body, words).length > 0;
   const text = body ? marked(words, isMatchLost ? body : plain) : files.shift();
   return html`<span class="top"><b dir="auto">${title}</b> <time>${formatTimestamp(tsMs)}</time></span><span
-    class="text" dir="auto">${isPlain ? text : withSender(who, text)}</span>${files}`;
+    class="text" dir="auto">${scope ? text : withSender(author, text)}</span>${files}`;
 }
 
 /** @param {Model} model @param {Message} message */

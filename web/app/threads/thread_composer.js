@@ -3,8 +3,9 @@
 import { typeIn } from '../../client/open_chats.js';
 import { secondsLeft } from '../channels/slow_mode.js';
 import { editLast, editOf, resizeTextarea, saveEdit } from '../composer.js';
-import { isFromBlocked, visibleText } from '../../client/view/blocked.js';
-import { formatDuration, authorLabel } from '../../client/view/format.js';
+import { isFromBlocked } from '../../client/view/blocked.js';
+import { formatDuration } from '../../client/view/format.js';
+import { shownOf } from '../../client/view/shown.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { thumbnail } from '../media/attachments.js';
@@ -171,9 +172,10 @@ function banner(model, key) {
   const { replyTo } = draftOf(model, key);
   if (!editing && !replyTo) return nothing;
   const about = model.find(editing?.seq ?? replyTo);
-  const what = editing ? t.editMessage : about ? t.replyTo(authorLabel(model.names, model.me, about)) : t.reply;
+  const shown = about && shownOf(model, about, { isOriginal: Boolean(editing) });
+  const what = editing ? t.editMessage : shown ? t.replyTo(shown.author) : t.reply;
   return html`<div class="about"><div class="quote">${isFromBlocked(model, about) ? '' : thumbnail(model, about)}<div class="who">${what}</div><div
-    class="quoted" dir="auto">${about ? visibleText(model, about) : ''}</div></div><button class="quiet" type="button" aria-label=${t.cancel} @click=${() => cancel(model, key)}>${icon('x')}</button></div>`;
+    class="quoted" dir="auto">${shown?.text ?? ''}</div></div><button class="quiet" type="button" aria-label=${t.cancel} @click=${() => cancel(model, key)}>${icon('x')}</button></div>`;
 }
 
 /** @param {Model} model @param {string} key */

@@ -1,9 +1,8 @@
-// Reads the annotations that the screens show: translations and buttons. Only a backend can write an annotation, but
-// every field is still validated. docs/guides/annotations.md has the formats.
+// Reads the annotations that give a message buttons. Only a backend can write an annotation, but every field is still
+// validated. docs/guides/annotations.md has the formats.
 import { sanitizeName } from './names.js';
-import { splitPoll } from './poll_text.js';
 import { restrictionOf } from './posting.js';
-import { readerTag } from './texts.js';
+import { annotationOf, isText } from './translations.js';
 
 /**
  * @typedef {import('../index.js').Chat} Chat
@@ -14,63 +13,6 @@ import { readerTag } from './texts.js';
 const BUTTONS_MAX = 10;
 const BUTTON_TEXT_MAX = 80; // characters of an ID or a label
 const CLICK = 'parley.button';
-
-/**
- * Returns the value of a metadata key only if a backend's patch has written it, because a sender can write any key.
- * @param {Message} message
- * @param {string} key
- * @returns {unknown}
- */
-function annotationOf({ metadata, patchedKeys, encrypted, deleted, stream }, key) {
-  if (encrypted || deleted || stream === 'open' || !patchedKeys?.includes(key)) return undefined;
-  return metadata?.[key];
-}
-
-/** @param {unknown} value @returns {value is string} */
-const isText = (value) => typeof value === 'string' && value.trim() !== '';
-
-// ---- translations ----
-
-/** @param {string} tag */
-function subtagsOf(tag) {
-  const [language, ...rest] = tag.toLowerCase().split(/[-_]/);
-  const region = rest.find((subtag) => /^([a-z]{2}|\d{3})$/.test(subtag));
-  let script = rest.find((subtag) => /^[a-z]{4}$/.test(subtag));
-  if (language === 'zh') script ??= /^(tw|hk|mo)$/.test(region ?? '') ? 'hant' : 'hans';
-  return { language, script, region };
-}
-
-/**
- * Returns the tag with the reader's language and script. The reader's region is best, and then no region.
- * @param {string[]} tags
- * @param {string} reader
- */
-function closestTag(tags, reader) {
-  const { language, script, region } = subtagsOf(reader);
-  const readable = tags
-    .map((tag) => ({ tag, ...subtagsOf(tag) }))
-    .filter((one) => one.language === language && (!one.script || !script || one.script === script));
-  return (readable.find((one) => one.region === region) ?? readable.find((one) => !one.region) ?? readable[0])?.tag;
-}
-
-/**
- * Returns the message's text in the reader's language, unless the original is the same. A reader's second language does
- * not count, because the original may be in the first.
- * @param {Message} message
- * @returns {{tag: string, body: string} | undefined}
- */
-export function translationOf(message, reader = readerTag) {
-  const all = annotationOf(message, 'parley.translations');
-  if (!all || typeof all !== 'object' || !message.body) return undefined;
-  const texts = new Map(Object.entries(all).filter(([, text]) => isText(text)));
-  const tag = closestTag([...texts.keys()], reader);
-  if (!tag) return undefined;
-  const body = texts.get(tag);
-  const losesOptions = splitPoll(message) && !splitPoll({ body, poll: message.poll });
-  return body === message.body || losesOptions ? undefined : { tag, body };
-}
-
-// ---- buttons ----
 
 /** @param {unknown} value */
 const isButtonText = (value) => isText(value) && [...value].length <= BUTTON_TEXT_MAX;

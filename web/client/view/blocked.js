@@ -1,8 +1,6 @@
 // What a block hides. The server still delivers a blocked user's entries in groups and channels. The block list is
 // stored on the device, so nothing here depends on a connection. names.js hides the names and photos of these users.
-import { textOf } from './format.js';
 import { isTemporary } from './retry.js';
-import { t } from './texts.js';
 
 /** @typedef {import('../index.js').Chat} Chat */
 /** @typedef {Pick<import('./types.js').Viewer, 'client'>} Viewer */
@@ -27,9 +25,6 @@ export function isFromBlocked(viewer, message) {
   if (blocked.includes(forwarded?.sender ?? '') && sender !== viewer.client.user) return true;
   return blocked.includes(sender) && !chat.startsWith('d:');
 }
-
-/** Like textOf(), but hides a blocked user's text. @param {Viewer} viewer @param {Message} message */
-export const visibleText = (viewer, message) => (isFromBlocked(viewer, message) ? t.blockedMessage : textOf(message));
 
 /** @param {Viewer} viewer @param {string[]} users */
 export const withoutBlocked = (viewer, users) => users.filter((user) => !hiddenUsers(viewer).includes(user));

@@ -1,7 +1,8 @@
 // Which chats the list shows, in which order, and what their rows say.
 import { isFromBlocked } from './blocked.js';
 import { isDeletedFromList } from './deleted_chats.js';
-import { authorLabel, describe, textOf } from './format.js';
+import { describe, textOf } from './format.js';
+import { shownOf } from './shown.js';
 import { t } from './texts.js';
 import { forwardedContent } from './unsent.js';
 
@@ -90,7 +91,8 @@ export function previewOf({ client, me, names }, chat, draft, last, pending = cl
   }
   if (!last) return { text: chat.unavailable && !chat.last ? t.notAvailable : '' };
   if (isFromBlocked({ client }, last)) return { text: t.blockedMessage };
-  const text = describe(last, names, me, chat.channel);
-  if (last.kind !== 'text' || (chat.kind === 'direct' && last.sender !== me)) return { text };
-  return { text, sender: authorLabel(names, me, last) };
+  if (last.kind !== 'text') return { text: describe(last, names, me, chat.channel) };
+  const omitsPerson = chat.kind === 'direct' && last.sender !== me;
+  const { author, text } = shownOf({ client, me, names }, last, { omitsPerson });
+  return author ? { text, sender: author } : { text };
 }

@@ -5,6 +5,7 @@ import { aliasOf, sanitizeName } from './names.js';
 import { intl, localTime } from './runtime.js';
 import { plainText } from './text/parser.js';
 import { locale, onTextsChange, region, t } from './texts.js';
+import { shownBody } from './translations.js';
 
 /** @typedef {import('../index.js').Message} Message */
 /** @typedef {import('./types.js').NameLookup} Names */
@@ -209,18 +210,20 @@ const fileLabel = (file) => (isImage(file) ? t.picture : sanitizeName(file.name 
 const POLL_OPTIONS = /\n1\ufe0f?\u20e3.*/s;
 
 /**
- * Returns a message as plain text, for previews and quotes.
- * @param {Pick<Message, 'body' | 'deleted' | 'expiresMs' | 'attachments' | 'metadata' | 'undecryptable' | 'stream' | 'contentType' | 'poll'>} message
+ * Returns a message's shown text without markup, for previews and quotes.
+ * @param {Partial<Message>} message
+ * @param {boolean} [isOriginal] True to ignore a translation.
  */
-export function textOf(message) {
-  const { deleted, expiresMs, body, attachments = [], undecryptable, stream, contentType, poll } = message;
+export function textOf(message, isOriginal = false) {
+  const { deleted, expiresMs, attachments = [], undecryptable, stream, contentType, poll } = message;
+  const body = shownBody(message, isOriginal);
   if (deleted) return expiresMs ? t.disappeared : t.deleted;
   if (stream === 'open') return t.stream.open;
   if (undecryptable) return t.undecryptable[undecryptable];
   if (!body && voiceOf(message)) return t.voiceMessage;
   if (body && poll) return `📊 ${plainText(body.replace(POLL_OPTIONS, ''), contentType)}`;
   const labels = new Set(attachments.filter(({ preview }) => !preview).map(fileLabel));
-  return plainText(body ?? '', contentType, stream) || [...labels].join(', ');
+  return plainText(body, contentType, stream) || [...labels].join(', ');
 }
 
 /**

@@ -2,6 +2,7 @@
 import { useMemo, useState } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { canReact } from '../../../view/actions.js';
+import { hasTranslations } from '../../../view/translations.js';
 import { Backdrop } from '../base/backdrop.jsx';
 import { common } from '../base/metrics.js';
 import { Frame } from '../base/screen.jsx';
@@ -49,18 +50,20 @@ function decorate(rows, { older, newer }, highlighted) {
 }
 
 /**
- * @param {Parameters<typeof useListActions>[0]} surroundings
+ * @param {import('./message_menu.js').Surroundings} surroundings
  * @param {import('./types.js').ListContextValue['streams']} streams
+ * @param {import('../../../index.js').Message[]} messages
  */
-function useListContext(surroundings, streams) {
+function useListContext(surroundings, streams, messages) {
   const { chat, thread, openers } = surroundings;
-  const actions = useListActions(surroundings);
+  const [originals] = useState(() => new Set());
+  const actions = useListActions({ ...surroundings, originals });
   const { id, kind, channel, role, encrypted } = chat ?? {};
   const { isGuest } = useViewer();
   const canVote = chat && canReact({ isGuest, has: () => true }, chat); // `useIsPoll` checks the features
-  const traits = useStable({ id, kind, channel, role, encrypted, canVote });
+  const isTranslated = messages.some(hasTranslations);
+  const traits = useStable({ id, kind, channel, role, encrypted, canVote, isTranslated });
   const [expanded] = useState(() => new Set());
-  const [originals] = useState(() => new Set());
   return useMemo(
     () => ({ ...actions, ...openers, traits, thread, expanded, originals, streams }),
     [actions, openers, traits, thread, expanded, originals, streams],
@@ -97,7 +100,7 @@ function Timeline({ list, chat, place, moveTo }) {
     openers,
   });
   const signals = useSignals(list, { jump, sent: jumpToEnd });
-  const context = useListContext({ chat, thread, signals, openers, jump }, streams);
+  const context = useListContext({ chat, thread, signals, openers, jump }, streams, messages);
   const shown = useMemo(() => decorate(rows, edges, highlighted), [rows, edges, highlighted]);
 
   const isWatched = useIsWatched(list.isFocused ?? true);

@@ -6,6 +6,7 @@ import { findBan, liftBan } from '../../../view/member_actions.js';
 import { allowsReaction } from '../../../view/policies.js';
 import { readPoll, toggleVote } from '../../../view/polls.js';
 import { isAdminOrOwner } from '../../../view/roles.js';
+import { shownBody } from '../../../view/translations.js';
 import { useSelectActions } from '../actions.js';
 import { useOptionalFeature, useServices, useTexts } from '../contexts.js';
 import { originalOf } from '../message/content.js';
@@ -25,6 +26,7 @@ import { useForwarding } from './forwarding.jsx';
  * @typedef {import('../internal.js').MenuAction} MenuAction
  * @typedef {{chat?: Chat, thread?: number, signals: import('../internal.js').Signaller,
  *   openers: import('../internal.js').Openers, jump: (seq: number) => void}} Surroundings
+ * @typedef {Surroundings & {originals: Set<number>}} List
  * @typedef {ReturnType<typeof useTools> & {ban?: import('../../../index.js').Ban}} Tools `ban` is the sender's.
  */
 
@@ -34,7 +36,7 @@ function useRoles(chat) {
   return useMembers(isNeeded ? chat.id : undefined).members;
 }
 
-/** @param {Surroundings} surroundings */
+/** @param {List} surroundings */
 const useTools = (surroundings) => ({
   ...surroundings,
   t: useTexts(),
@@ -84,8 +86,10 @@ function askToDelete({ t, viewer, overlay }, { chat, seq }, may) {
 }
 
 /** @param {Tools} tools @param {Message} message @returns {MaybeAction} */
-const copyAction = ({ t, services }, { body }) =>
-  body && services.copy && { id: 'copy', label: t.copyText, icon: 'copy', run: () => services.copy?.(body) };
+function copyAction({ t, services, originals }, message) {
+  const body = shownBody(message, originals.has(message.seq));
+  return body && services.copy && { id: 'copy', label: t.copyText, icon: 'copy', run: () => services.copy?.(body) };
+}
 
 /** @param {Tools} tools @param {Message} message @returns {MaybeAction} */
 function moreReactions(tools, message) {
@@ -214,7 +218,7 @@ function vote({ t, viewer: { client }, overlay, chat, select, hasPolls }, messag
 
 /**
  * The result never changes. Its functions read the chat and the app's hooks when they are called.
- * @param {Surroundings} surroundings
+ * @param {List} surroundings
  * @returns {import('./types.js').ListActions}
  */
 export function useListActions(surroundings) {

@@ -2,7 +2,6 @@
 import { useState } from 'react';
 import { ScrollView, StyleSheet, View } from 'react-native';
 import { useThreadRoot } from '../../../react/index.js';
-import { textOf } from '../../../view/format.js';
 import { hasVanished } from '../../../view/lines.js';
 import { IconButton, Touchable } from '../base/button.jsx';
 import { Icon } from '../base/icon.jsx';
@@ -11,7 +10,7 @@ import { common, GUTTER } from '../base/metrics.js';
 import { useTexts, useTheme } from '../contexts.js';
 import { FoundRow } from '../lists/found_row.jsx';
 import { inOneLine } from '../lists/list_row.jsx';
-import { useIsFromBlocked } from '../people/blocking.js';
+import { useShown } from '../lists/row_viewer.js';
 import { useSubscreen } from '../people/subscreen.jsx';
 import { useSignals } from '../signals.js';
 import { useChatOf } from '../viewer.js';
@@ -52,8 +51,8 @@ function Bar({ chat, pins }) {
   const [index, setIndex] = useState(0);
   const message = usePinned(chat, pins[index]);
   const title = pins.length > 1 ? `${t.pinnedMessage} · ${t.position(index + 1, pins.length)}` : t.pinnedMessage;
-  const isBlocked = useIsFromBlocked(message);
-  const text = message ? inOneLine(isBlocked ? t.blockedMessage : textOf(message)) : '…';
+  const { author = '', text: preview = '…' } = useShown(message, { omitsPerson: true }) ?? {};
+  const text = inOneLine(author ? `${author}: ${preview}` : preview);
 
   function showMessage() {
     signals.emit('jump', pins[index]);

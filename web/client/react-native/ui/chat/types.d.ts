@@ -40,7 +40,11 @@ export interface History extends ThreadMessages, ChatPosition {
 }
 
 /** The fields of a chat that rows depend on. Unlike a `Chat`, they do not change with each message. */
-export type Traits = Partial<Pick<Chat, 'id' | 'kind' | 'channel' | 'role' | 'encrypted'>> & { canVote?: boolean };
+export type Traits = Partial<Pick<Chat, 'id' | 'kind' | 'channel' | 'role' | 'encrypted'>> & {
+  canVote?: boolean;
+  /** A loaded message has translations. */
+  isTranslated?: boolean;
+};
 
 export interface MessageRowData {
   type: 'message';

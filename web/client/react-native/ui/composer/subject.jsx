@@ -1,17 +1,16 @@
 // The strips above the text field that say which message the user is answering or changing.
-import { memo, useMemo } from 'react';
+import { memo } from 'react';
 import { StyleSheet, View } from 'react-native';
-import { useNames, useThreadRoot } from '../../../react/index.js';
-import { authorLabel, textOf } from '../../../view/format.js';
+import { useThreadRoot } from '../../../react/index.js';
+import { textOf } from '../../../view/format.js';
 import { useAnnouncement } from '../base/announce.js';
 import { IconButton, Touchable } from '../base/button.jsx';
 import { Icon } from '../base/icon.jsx';
 import { Label } from '../base/label.jsx';
 import { common, GUTTER } from '../base/metrics.js';
 import { useTexts } from '../contexts.js';
+import { useShown } from '../lists/row_viewer.js';
 import { problemOf } from '../overlay/problem.js';
-import { useIsFromBlocked } from '../people/blocking.js';
-import { usePhoneClient } from '../viewer.js';
 
 /**
  * @typedef {import('../internal.js').IconName} IconName
@@ -57,14 +56,10 @@ function Strip({ icon, title, text, onPress, onCancel }) {
  */
 function Reply({ chat, seq, onShow, onCancel }) {
   const t = useTexts();
-  const { user } = usePhoneClient();
-  const message = useThreadRoot(chat, seq);
-  const names = useNames(useMemo(() => message && [message], [message]));
-  const title = message ? t.replyTo(authorLabel(names, user, message)) : t.reply;
-  useAnnouncement(message ? title : '');
-  const isBlocked = useIsFromBlocked(message);
-  const text = isBlocked ? t.blockedMessage : textOf(message ?? {});
-  return <Strip icon="reply" title={title} text={text} onPress={() => onShow(seq)} onCancel={onCancel} />;
+  const shown = useShown(useThreadRoot(chat, seq));
+  const title = shown ? t.replyTo(shown.author) : t.reply;
+  useAnnouncement(shown ? title : '');
+  return <Strip icon="reply" title={title} text={shown?.text ?? ''} onPress={() => onShow(seq)} onCancel={onCancel} />;
 }
 
 /** @param {Handlers & Pick<import('./types.js').Revision, 'message' | 'rejected'>} props */
@@ -72,7 +67,7 @@ function Change({ message, rejected, onShow, onCancel }) {
   const t = useTexts();
   const title = message ? t.editMessage : t.writeAgain;
   useAnnouncement(title);
-  const text = message ? textOf(message) : problemOf(rejected?.error ?? '');
+  const text = message ? textOf(message, true) : problemOf(rejected?.error ?? '');
   const show = message && (() => onShow(message.seq));
   return <Strip icon="edit" title={title} text={text} onPress={show} onCancel={onCancel} />;
 }

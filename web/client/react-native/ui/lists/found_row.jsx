@@ -2,27 +2,27 @@ import { StyleSheet, Text } from 'react-native';
 import { marks } from '../../../index.js';
 import { useChat } from '../../../react/index.js';
 import { truncate } from '../../../text.js';
-import { authorLabel, textOf } from '../../../view/format.js';
 import { withThumbnails } from '../../../view/media/attachments.js';
 import { titleOf } from '../../../view/titles.js';
 import { UserAvatar } from '../base/avatars.jsx';
-import { useTexts, useTheme } from '../contexts.js';
+import { useTheme } from '../contexts.js';
 import { useIsFromBlocked } from '../people/blocking.js';
 import { inOneLine, ListRow, RowText } from './list_row.jsx';
-import { useRowViewer } from './row_viewer.js';
+import { useRowViewer, useShown } from './row_viewer.js';
 
 /** @typedef {import('../../../index.js').Message} Message */
 
 const BEFORE_MATCH = 24; // characters
 const EXCERPT_MAX = 200;
 
-/** Returns the text around the first match, which may lie beyond a preview. @param {Message} message @param {string} words */
-function excerptOf(message, words) {
-  const texts = [
-    textOf(message),
-    message.body ?? '',
-    ...withThumbnails(message.attachments ?? []).map(({ file }) => file.name),
-  ];
+/**
+ * Returns the text around the first match, which may lie beyond a preview.
+ * @param {{text: string, body: string}} shown
+ * @param {Message} message
+ * @param {string} words
+ */
+function excerptOf(shown, { attachments = [] }, words) {
+  const texts = [shown.text, shown.body, ...withThumbnails(attachments).map(({ file }) => file.name)];
   const text = inOneLine(texts.find((one) => marks(one, words).length > 0) ?? texts[0]);
   const [[start] = [0]] = marks(text, words);
   const lead = [...text.slice(0, start)];
@@ -52,14 +52,14 @@ function Marked({ text, words }) {
  * @param {{message: Message, words?: string, namesChat?: boolean, onPress: () => void}} props
  */
 export function FoundRow({ message, words = '', namesChat, onPress }) {
-  const t = useTexts();
   const isBlocked = useIsFromBlocked(message);
   const chat = useChat(message.chat);
   const viewer = useRowViewer(message, chat);
-  if (!chat) return null;
-  const author = authorLabel(viewer.names, viewer.me, message);
-  const prefix = namesChat && message.sender !== chat.peer ? `${author}: ` : '';
-  const text = isBlocked ? t.blockedMessage : excerptOf(message, words);
+  const shown = useShown(message, { omitsPerson: namesChat && message.sender === chat?.peer });
+  if (!chat || !shown) return null;
+  const { author } = shown;
+  const prefix = namesChat && author ? `${author}: ` : '';
+  const text = isBlocked ? shown.text : excerptOf(shown, message, words);
   return (
     <ListRow
       testID={`found-${chat.id}-${message.seq}`}

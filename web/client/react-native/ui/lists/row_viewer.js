@@ -1,5 +1,8 @@
 import { useEffect, useSyncExternalStore } from 'react';
 import { directoryOf } from '../../../react/directory.js';
+import { shownOf } from '../../../view/shown.js';
+import { useTexts } from '../contexts.js';
+import { useIsFromBlocked } from '../people/blocking.js';
 import { usePhoneClient } from '../viewer.js';
 
 /**
@@ -20,4 +23,16 @@ export function useRowViewer(message, chat) {
   };
   useSyncExternalStore(directory.subscribe, readLabels, readLabels);
   return { me: client.user, names: directory.names };
+}
+
+/**
+ * Returns the result of `shownOf`, and renders again when that changes.
+ * @param {import('../../../index.js').Message | undefined} message
+ * @param {Parameters<typeof shownOf>[2]} [options]
+ */
+export function useShown(message, options) {
+  const viewer = { ...useRowViewer(message), client: usePhoneClient() };
+  useTexts();
+  useIsFromBlocked(message);
+  return message && shownOf(viewer, message, options);
 }

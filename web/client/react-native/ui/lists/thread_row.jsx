@@ -1,14 +1,12 @@
 import { memo } from 'react';
 import { useChat, useThreadRoot } from '../../../react/index.js';
 import { badgeText } from '../../../view/chat_list.js';
-import { authorLabel, textOf } from '../../../view/format.js';
 import { hasVanished } from '../../../view/lines.js';
 import { Badge } from '../base/badge.jsx';
 import { useTexts } from '../contexts.js';
-import { useIsFromBlocked } from '../people/blocking.js';
 import { titleOf } from '../../../view/titles.js';
 import { inOneLine, ListRow, RowText } from './list_row.jsx';
-import { useRowViewer } from './row_viewer.js';
+import { useRowViewer, useShown } from './row_viewer.js';
 
 /**
  * @typedef {import('../../../index.js').Thread} Thread
@@ -18,11 +16,8 @@ import { useRowViewer } from './row_viewer.js';
 /** Returns a message's author and text, or '' until it has loaded. @param {string} chat @param {number} seq */
 function useLine(chat, seq) {
   const message = useThreadRoot(chat, seq); // it also finds a reply
-  const { names, me } = useRowViewer(message);
-  const t = useTexts();
-  const isBlocked = useIsFromBlocked(message);
-  if (!message || hasVanished(message)) return '';
-  return `${authorLabel(names, me, message)}: ${isBlocked ? t.blockedMessage : inOneLine(textOf(message))}`;
+  const shown = useShown(message);
+  return message && shown && !hasVanished(message) ? `${shown.author}: ${inOneLine(shown.text)}` : '';
 }
 
 /** @param {{item: Thread, onOpen: {current: ThreadListProps['onOpenThread']}}} props */

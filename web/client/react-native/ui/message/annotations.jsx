@@ -1,7 +1,8 @@
 // What a backend has added to a message: its translation and its buttons.
 import { useMemo, useState } from 'react';
 import { StyleSheet, View } from 'react-native';
-import { canClick, cardOf, clickReply, translationOf } from '../../../view/annotations.js';
+import { canClick, cardOf, clickReply } from '../../../view/annotations.js';
+import { translationOf } from '../../../view/translations.js';
 import { Button, Touchable } from '../base/button.jsx';
 import { Label } from '../base/label.jsx';
 import { useList } from '../chat/list_context.js';

@@ -2,6 +2,7 @@ import { StyleSheet, View } from 'react-native';
 import { useThreadRoot } from '../../../react/index.js';
 import { hue } from '../../../view/avatars.js';
 import { textOf, withAgent } from '../../../view/format.js';
+import { quotedMessage } from '../../../view/shown.js';
 import { Label } from '../base/label.jsx';
 import { useList } from '../chat/list_context.js';
 import { useTexts, useTheme } from '../contexts.js';
@@ -40,16 +41,18 @@ function Excerpt({ chat, quote, onLongPress }) {
   );
 }
 
-/** A quote has no attachments, so one without a text is described by its original. @param {Props} props */
+/** A quote lacks the attachments and the translations of its original. @param {Props} props */
 function ExcerptOfOriginal(props) {
   const original = useThreadRoot(props.chat, props.quote.seq);
-  return <Excerpt {...props} quote={original ?? props.quote} />;
+  return <Excerpt {...props} quote={{ seq: props.quote.seq, ...quotedMessage(props.quote, original) }} />;
 }
 
 /** The message that another one replies to. A tap goes there. @param {Props} props */
 export function Quote(props) {
   const { body, deleted, undecryptable } = props.quote;
-  return body || deleted || undecryptable || !props.chat ? <Excerpt {...props} /> : <ExcerptOfOriginal {...props} />;
+  const { isTranslated } = useList().traits;
+  const isComplete = (body && !isTranslated) || deleted || undecryptable;
+  return isComplete || !props.chat ? <Excerpt {...props} /> : <ExcerptOfOriginal {...props} />;
 }
 
 const styles = StyleSheet.create({
