@@ -102,6 +102,25 @@ test('a click waits for the connection, the outcome replaces the buttons, and a 
   await phone.gone(button('Decline'));
 });
 
+test('each card in a thread takes one click until the bot responds', async (t) => {
+  const patch = await newPatcher('approver');
+  const { phone, chat, seq: thread } = await openComplete(t, world, 'fay', { height: 1400 });
+  for (const label of ['First', 'Second']) {
+    const { seq } = await world.bob.replyInThread({ chat, thread, body: `${label}?` });
+    await patch(chat, seq, { 'parley.buttons': [{ id: 'yes', label }] });
+  }
+  await phone.setProps({ screen: 'Thread', params: { chat, thread } });
+  for (const label of ['First', 'Second']) {
+    await tapSettled(phone, button(label));
+    await phone.see({ label: new RegExp(`^You: ${label}, .*(sent|delivered|read)$`) });
+  }
+  await phone.settle();
+  const disabled = () => ['First', 'Second'].map((label) => Boolean(phone.find(button(label)).state?.disabled));
+  assert.deepEqual(disabled(), [true, true]);
+  await world.bob.replyInThread({ chat, thread, body: 'Are you sure?' });
+  await phone.until('both are enabled', () => !disabled().includes(true));
+});
+
 test('a rejected click that is rewritten becomes an ordinary reply', async (t) => {
   const patch = await newPatcher('clerk');
   const phone = await world.phoneOf(t, 'dan', { height: 1400 });

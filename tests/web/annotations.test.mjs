@@ -128,7 +128,8 @@ test('Copy, the list, quotes, pins, threads and search results show the translat
   await page.click('#filter-threads');
   await see('#threads', line);
   await page.click('#filter-all');
-  await page.keyboard.press('Control+Shift+F');
+  await page.click('#find-here');
+  await page.locator('.find [type=radio]').first().check();
   await page.fill('#find', 'verschoben');
   await see('.found .text', line);
   await page.click('#panel-close');
@@ -168,6 +169,23 @@ test('a click waits for the connection, and the outcome then replaces the button
   assert.equal(await page.locator('.card-buttons button').count(), 0);
   assert.equal(await page.locator('.card-buttons:focus').count(), 1);
   await other.context().close();
+});
+
+test('each card in a thread takes one click until the bot responds', async () => {
+  const { seq: root } = await bob('send', { chat, body: 'Approvals' });
+  const reply = { as: 'bob', reply_to: root, thread_only: true };
+  for (const body of ['First?', 'Second?'])
+    await backend('send', { ...reply, body, metadata_patch: { 'parley.buttons': BUTTONS } });
+  await bubble(page, 'Approvals').locator('.thread-link').click();
+  for (const card of ['First?', 'Second?']) {
+    await bubble(page, card).getByRole('button', { name: 'Decline' }).click();
+    await see('#panel .bubble[data-seq] .quoted', card);
+  }
+  await confirmed(page);
+  assert.equal(await button('Decline', { disabled: true }).count(), 2);
+  await backend('send', { ...reply, body: 'Are you sure?' });
+  await button('Decline', { disabled: false }).nth(1).waitFor();
+  await page.click('#panel-close');
 });
 
 test('a forged or forwarded card has no buttons, and a user who may not post cannot click', async () => {

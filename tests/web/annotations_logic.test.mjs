@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_RULES } from '../../web/client/chats.js';
-import { canClick, cardOf, clickReply } from '../../web/client/view/annotations.js';
+import { canClick, cardOf, clickReply, unansweredClicks } from '../../web/client/view/annotations.js';
 import { previewOf } from '../../web/client/view/chat_list.js';
 import { isRead, linesOf } from '../../web/client/view/lines.js';
 import { isEdited } from '../../web/client/view/media/metadata.js';
@@ -111,17 +111,32 @@ test('buttons are disabled until the bot can have responded, and where the user 
   const viewer = { me: 'ann', client: { connection: {} } };
   const card = { chat: 'c', seq: 5 };
   const fields = clickReply(card, YES);
-  const last = { sender: 'ann', quote: { seq: 5 }, metadata: fields.metadata, tsMs: 100 };
-  const can = (chat, outbox = [], message = card) =>
-    canClick(viewer, { id: 'c', kind: 'group', role: 'member', rules: DEFAULT_RULES, ...chat }, message, outbox);
+  const text = (seq, more) => ({ chat: 'c', seq, kind: 'text', sender: 'bot', ...more });
+  const click = text(6, { sender: 'ann', quote: { seq: 5 }, thread: 5, metadata: fields.metadata, tsMs: 100 });
+  const can = ({ messages = [], ...more }, outbox = [], message = card) => {
+    const chat = { id: 'c', kind: 'group', role: 'member', rules: DEFAULT_RULES, ...more };
+    return canClick(viewer, chat, message, outbox, unansweredClicks('ann', messages));
+  };
+  const after = (...messages) => can({ messages });
   assert.deepEqual(
-    [can({}, [{ fields }]), can({ last }), can({ role: 'none' }), can({ encrypted: true })],
+    [can({}, [{ fields }]), after(click), can({ role: 'none' }), can({ encrypted: true })],
     [false, false, false, false],
   );
   assert.ok(can({}, [{ fields, error: {} }]), 'the click was rejected');
   assert.ok(can({}, [{ fields: { ...fields, replyTo: 4 } }]), 'the click is on another card');
-  assert.ok(can({ last: { ...last, sender: 'bob' } }), "the click is another user's");
-  assert.ok(can({ last }, [], { ...card, editedMs: 101 }), 'the card has changed since');
+  assert.ok(after({ ...click, sender: 'bob' }), "the click is another user's");
+  assert.ok(can({ messages: [click] }, [], { ...card, editedMs: 101 }), 'the card has changed since');
+  assert.ok(after(click, text(7)), 'the bot has responded');
+  const unrelated = [
+    { ...click, seq: 7, quote: { seq: 4 }, thread: 4 },
+    { ...click, seq: 7, sender: 'bob' },
+    text(7, { kind: 'added' }),
+    text(7, { chat: 'd' }),
+    text(7, { thread: 2, threadOnly: true }),
+  ];
+  for (const next of unrelated) assert.ok(!after(click, next), JSON.stringify(next));
+  const inThread = { ...click, threadOnly: true };
+  assert.deepEqual([after(inThread, text(7)), after(inThread, text(7, { thread: 5 }))], [false, true]);
 });
 
 test('an own message with keepUnread can be the first unread one', () => {

@@ -1,5 +1,5 @@
 // Renders what a backend has added to a message: its translation and its buttons.
-import { canClick, cardOf, clickReply } from '../client/view/annotations.js';
+import { canClick, cardOf, clickReply, unansweredClicks } from '../client/view/annotations.js';
 import { t } from '../client/view/texts.js';
 import { hasTranslations, shownBody, translationOf } from '../client/view/translations.js';
 import { html } from './lit.js';
@@ -14,6 +14,17 @@ class State {
   originals = new Set();
   /** @type {Memo<boolean>} */
   isTranslated = new Memo();
+  /** @type {Message[]} The unanswered clicks that have arrived. A list that lacks its end does not get them. */
+  arrived = [];
+  /** @type {Memo<Message[]>} */
+  clicks = new Memo();
+
+  /** @param {Model} model */
+  constructor(model) {
+    model.listen('message', (message) => {
+      this.arrived = unansweredClicks(model.me, [...this.arrived, message]);
+    });
+  }
 }
 
 /** Returns true if a backend translates the open chat. @param {Model} model */
@@ -51,7 +62,16 @@ export function translationParts(model, message) {
 }
 
 /** @param {Model} model @param {Chat} chat @param {Message} message */
-const isEnabled = (model, chat, message) => canClick(model, chat, message, model.pending);
+function isEnabled(model, chat, message) {
+  const { arrived, clicks } = model.state(State);
+  const known = [arrived, model.timeline.lines, model.thread.lines, chat.last];
+  const find = () =>
+    unansweredClicks(
+      model.me,
+      known.flatMap((messages) => messages ?? []),
+    );
+  return canClick(model, chat, message, model.pending, clicks.get(known, find));
+}
 
 /** Renders a message's buttons or their outcome. @param {Model} model @param {Chat} chat @param {Message} message */
 export function buttonCard(model, chat, message) {

@@ -51,20 +51,35 @@ export const clickReply = ({ chat, seq, threadOnly }, { id, label }) => ({
 /** @param {{metadata?: Record<string, unknown>}} message */
 export const isClick = ({ metadata }) => Boolean(metadata?.[CLICK]);
 
+/** Returns true if a message can be the bot's response to a click. @param {Message} message @param {Message} click */
+function mayAnswer(message, click) {
+  const isBeside = message.thread === click.thread || !(message.threadOnly || click.threadOnly);
+  const isLater = message.chat === click.chat && message.seq > click.seq;
+  return isLater && isBeside && message.kind === 'text' && !isClick(message);
+}
+
+/**
+ * Returns the user's clicks that only other clicks have followed.
+ * @param {string} me
+ * @param {Message[]} messages In any order.
+ */
+export const unansweredClicks = (me, messages) =>
+  messages.filter((one) => one.sender === me && isClick(one) && !messages.some((other) => mayAnswer(other, one)));
+
 /**
  * Returns true if the user can click a message's buttons. A click is pending while it is unsent, and then until the
- * card changes or another message follows, so that the bot has time to respond.
+ * card changes or a message follows, so that the bot has time to respond.
  * @param {import('./types.js').Viewer} viewer
  * @param {Chat} chat
  * @param {Message} card
  * @param {import('../index.js').Pending[]} outbox
+ * @param {Message[]} clicks From unansweredClicks().
  */
-export function canClick(viewer, chat, { seq, editedMs = 0 }, outbox) {
+export function canClick(viewer, chat, { seq, editedMs = 0 }, outbox, clicks) {
   if (chat.encrypted || restrictionOf(viewer, chat)) return false; // the bot could not read an encrypted reply
   const isUnsent = outbox.some(
     ({ fields, error }) => !error && fields.chat === chat.id && fields.replyTo === seq && isClick(fields),
   );
-  const { last } = chat;
-  const isUnanswered = last?.sender === viewer.me && last.quote?.seq === seq && isClick(last) && last.tsMs > editedMs;
+  const isUnanswered = clicks.some((one) => one.chat === chat.id && one.quote?.seq === seq && one.tsMs > editedMs);
   return !isUnsent && !isUnanswered;
 }

@@ -12,6 +12,7 @@ import { useSignals } from '../signals.js';
 import { useStable } from '../stable.js';
 import { useChatOf, useViewer } from '../viewer.js';
 import { useSilenceWhenHidden } from '../voice/silence.js';
+import { useUnansweredClicks } from './clicks.js';
 import { useHistory } from './history.js';
 import { useJumps } from './jumps.js';
 import { LatestButton } from './latest_button.jsx';
@@ -63,10 +64,11 @@ function useListContext(surroundings, streams, messages) {
   const canVote = chat && canReact({ isGuest, has: () => true }, chat); // `useIsPoll` checks the features
   const isTranslated = messages.some(hasTranslations);
   const traits = useStable({ id, kind, channel, role, encrypted, canVote, isTranslated });
+  const clicks = useUnansweredClicks(chat, messages);
   const [expanded] = useState(() => new Set());
   return useMemo(
-    () => ({ ...actions, ...openers, traits, thread, expanded, originals, streams }),
-    [actions, openers, traits, thread, expanded, originals, streams],
+    () => ({ ...actions, ...openers, traits, thread, expanded, originals, clicks, streams }),
+    [actions, openers, traits, thread, expanded, originals, clicks, streams],
   );
 }
 

@@ -116,4 +116,6 @@ export interface ListContextValue extends ListActions, Openers {
   expanded: Set<string | number>;
   /** The `seq` of each translated message whose original the user has chosen. */
   originals: Set<number>;
+  /** The user's clicks on cards that wait for a response. */
+  clicks: Message[];
 }

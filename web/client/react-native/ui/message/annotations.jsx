@@ -59,6 +59,7 @@ function Buttons({ message, buttons }) {
   const { client } = viewer;
   const chat = useChatOf(message.chat);
   const outbox = useClientValue('pending', ({ pending }) => pending);
+  const { clicks } = useList();
   const { attempt } = useOverlay();
   const { strong } = useTheme();
   const [isQueuing, setIsQueuing] = useState(false);
@@ -76,7 +77,7 @@ function Buttons({ message, buttons }) {
         <Button
           key={button.id}
           label={button.label}
-          disabled={isQueuing || !chat || !canClick(viewer, chat, message, outbox)}
+          disabled={isQueuing || !chat || !canClick(viewer, chat, message, outbox, clicks)}
           onPress={() => attempt(() => click(button))}
           style={[styles.button, { borderColor: strong }]}
         />
