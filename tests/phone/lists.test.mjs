@@ -100,6 +100,17 @@ test('rows show previews and counts, and a change in one chat renders one row', 
   await seeRow(phone, 'chat-cat', /2 ungelesen/);
 });
 
+test('a row shows no draft once the user cannot write', async (t) => {
+  const { chat } = await bob.createGroup('Choir', ['yara']);
+  const { phone } = await open(t, 'yara', LIST);
+  await seeRow(phone, `chat-${chat}`, /Choir/);
+  await phone.run(({ client }, id) => client.saveDraft(id, 'Maybe'), chat);
+  await seeRow(phone, `chat-${chat}`, /Draft: Maybe/);
+  await bob.ban(chat, 'yara', { mute: true });
+  await bob.send({ chat, body: 'Rehearsal at six' });
+  await seeRow(phone, `chat-${chat}`, /Rehearsal at six/);
+});
+
 test('rows show drafts, receipts and unsent messages, and skip a hidden message', async (t) => {
   await bob.send({ to: 'dan', body: 'First' });
   const { chat, seq } = await bob.send({ to: 'dan', body: 'Second' });

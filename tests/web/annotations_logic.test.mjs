@@ -66,6 +66,15 @@ test('a preview has the translation, and names an agent even where it omits the 
   assert.deepEqual(preview({ ...GERMAN, via: 'Calendar' }), { text: 'See you', sender: 'Bob (via Calendar)' });
 });
 
+test('a draft hides the last message only where the user can write', () => {
+  const viewer = { ...READER, client: { ...READER.client, connection: {} } };
+  const group = { kind: 'group', role: 'member', rules: DEFAULT_RULES };
+  const preview = (change) => previewOf(viewer, { ...group, ...change }, 'Maybe', GERMAN).text;
+  assert.equal(preview({}), 'Maybe');
+  for (const change of [{ role: 'none' }, { restriction: { kind: 'muted' } }, { rules: { post: 'admin' } }])
+    assert.equal(preview(change), 'See you', JSON.stringify(change));
+});
+
 test('a quote has the translation of its original, unless that is outdated', () => {
   const quoted = (quote) => shownOf(READER, quotedMessage({ sender: 'bob', ...quote }, GERMAN)).text;
   assert.deepEqual([{ body: 'Bis' }, { body: 'Bis Montag' }, { deleted: true }].map(quoted), [

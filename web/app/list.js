@@ -17,6 +17,7 @@ import { draftRoots, draftSign, threadBadges, threadModule, threadViews, unreadT
 import { t } from '../client/view/texts.js';
 import { HiddenRequests, withoutBadge } from '../client/view/blocked.js';
 import { formatTimestamp } from '../client/view/format.js';
+import { shownDraft } from '../client/view/posting.js';
 import {
   badgeLabel,
   badgeText,
@@ -152,7 +153,7 @@ function rowDeps(model, chat, unsent) {
     names.version,
     model.presenceOf(chat.peer),
     openRowId(model) === chat.id,
-    openId === chat.id || chat.isUnsent || drafts.get(chat).text,
+    openId === chat.id || chat.isUnsent || shownDraft(model, chat, drafts.get(chat).text),
     waits?.id,
     waits?.fields.body,
     model.sourceOf(waits),

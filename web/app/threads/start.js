@@ -10,6 +10,7 @@ import { isRemoved } from '../menus.js';
 import { isWide, openPanel } from '../open.js';
 import { showToast, viewsOf } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
+import { shownDraft } from '../../client/view/posting.js';
 import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
@@ -49,8 +50,11 @@ export const threadBadges = ({ unread, mentions } = {}) =>
   }`;
 
 /** Returns a thread's draft, or '' while its composer shows it. @param {Model} model @param {string} chat @param {number} root */
-export const threadDraft = (model, chat, root) =>
-  chat === model.openId && root === openRoot(model) ? '' : model.drafts.localText(threadKey(chat, root));
+export function threadDraft(model, chat, root) {
+  const draft = chat === model.openId && root === openRoot(model) ? '' : model.drafts.localText(threadKey(chat, root));
+  const known = draft && model.client.chat(chat);
+  return known ? shownDraft(model, known, draft) : '';
+}
 
 /** Returns the roots of a chat's threads that have a draft. @param {Model} model @param {string} chat */
 export const draftRoots = (model, chat) =>

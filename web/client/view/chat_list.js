@@ -2,6 +2,7 @@
 import { isFromBlocked } from './blocked.js';
 import { isDeletedFromList } from './deleted_chats.js';
 import { describe, textOf } from './format.js';
+import { shownDraft } from './posting.js';
 import { shownOf } from './shown.js';
 import { t } from './texts.js';
 import { forwardedContent } from './unsent.js';
@@ -82,7 +83,7 @@ export function inOrder({ client }, chats, pending = client.pending) {
  */
 export function previewOf({ client, me, names }, chat, draft, last, pending = client.pending, source = undefined) {
   if (chat.request) return { text: chat.kind === 'direct' ? t.wantsToTalk : t.invites };
-  if (draft) return { text: draft, isDraft: true };
+  if (shownDraft({ client, me, names }, chat, draft)) return { text: draft, isDraft: true };
   const unsent = pending.findLast((item) => isChatSend(item) && item.fields.chat === chat.id);
   if (unsent) {
     const { fields } = unsent;

@@ -52,6 +52,15 @@ export function restrictionOf(viewer, chat, isInvited) {
   if (!isPermitted(chat, 'post')) return { words: chat.rules.post === 'owner' ? t.onlyOwnerWrites : t.onlyAdminsWrite };
 }
 
+/**
+ * Returns the draft that previews show, or ''. Without a composer, the user could neither send nor delete it.
+ * @param {Pick<import('./types.js').Viewer, 'client' | 'me' | 'names'>} viewer
+ * @param {Chat} chat
+ * @param {string} draft
+ */
+export const shownDraft = ({ client, me, names }, chat, draft) =>
+  draft && !restrictionOf({ client, me, names, isGuest: false, has: () => true }, chat) ? draft : '';
+
 // ---- slow mode ----
 
 /** Returns the pause between two messages of the user, or 0 if slow mode does not apply. @param {Chat} chat */

@@ -5,11 +5,13 @@ import { previewOf } from '../../../view/chat_list.js';
 import { findMessage } from '../../../view/find_message.js';
 import { textOf } from '../../../view/format.js';
 import { markOf } from '../../../view/marks.js';
+import { shownDraft } from '../../../view/posting.js';
 import { RepeatedLoad } from '../../../view/retry.js';
 import { forwardedContent } from '../../../view/unsent.js';
 import { useFeature, useTexts } from '../contexts.js';
 import { useIsFromBlocked } from '../people/blocking.js';
 import { useForwardSource } from '../photo/use_message.js';
+import { useClientValue } from '../viewer.js';
 import { useRowViewer } from './row_viewer.js';
 
 /**
@@ -25,7 +27,9 @@ const LOOK_BACK = 50; // messages
 
 /** A row learns of unsent messages from `Chat.pendingMessage`, so that it need not follow the whole outbox. */
 const withoutOutbox = (/** @type {Client} */ client) =>
-  /** @type {Client} */ (/** @type {unknown} */ ({ pending: [], me: client.me, user: client.user }));
+  /** @type {Client} */ (
+    /** @type {unknown} */ ({ pending: [], me: client.me, user: client.user, connection: client.connection })
+  );
 
 /** @param {Chat} chat @returns {import('../index.js').ChatTarget} */
 export const targetOf = ({ id, peer }) => id || { to: peer };
@@ -71,10 +75,11 @@ function pendingPreview(t, { fields, files, error, sent }, source) {
 export function usePreview(chat) {
   const t = useTexts();
   const hasReceipts = useFeature('receipts');
-  const draft = useDraft(targetOf(chat)).text.trim();
+  const typed = useDraft(targetOf(chat)).text.trim();
   const last = useLastVisible(chat);
   const viewer = useRowViewer(last);
   const client = useClient();
+  const draft = useClientValue('me', () => shownDraft({ ...viewer, client }, chat, typed)); // a block hides it
   useIsFromBlocked(last); // previewOf() reads the blocked users
   const source = useForwardSource(chat.pendingMessage);
   if (chat.pendingMessage && !draft) return pendingPreview(t, chat.pendingMessage, source);
