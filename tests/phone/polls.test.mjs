@@ -132,3 +132,17 @@ test('the question can mention a member, but the options are plain text', async 
   await bobCounts(phone, chat, [0, 0]);
   assert.deepEqual((await world.bob.history(chat)).messages.at(-1).mentions, ['bob']);
 });
+
+test('a former member learns that votes and a later edit are unavailable', async (t) => {
+  const { bob } = world;
+  const { chat } = await bob.createGroup('Club', ['hal']);
+  const { seq } = await bob.send({ chat, body: 'At six' });
+  const poll = await bob.send({ chat, ...composePoll(LUNCH) });
+  await bob.react(chat, poll.seq, POLL_EMOJI[0]);
+  await bob.removeMembers(chat, ['hal']);
+  await bob.edit(chat, seq, 'At seven');
+  const phone = await world.phoneOf(t, 'hal', { scene: 'complete', props: { params: { chat }, services: {} } });
+  await phone.see(message('The text of this message is unavailable'));
+  await phone.see('Votes are unavailable');
+  assert.equal(phone.find(option('Pizza')).label, 'Pizza');
+});

@@ -5,7 +5,7 @@ import { DEFAULT_RULES } from '../../web/client/chats.js';
 import { canClick, cardOf, clickReply, unansweredClicks } from '../../web/client/view/annotations.js';
 import { previewOf } from '../../web/client/view/chat_list.js';
 import { isRead, linesOf } from '../../web/client/view/lines.js';
-import { isEdited } from '../../web/client/view/media/metadata.js';
+import { isEdited, isTextWithheld } from '../../web/client/view/media/metadata.js';
 import { quotedMessage, shownOf } from '../../web/client/view/shown.js';
 import { setTranslations } from '../../web/client/view/texts.js';
 import { translationOf } from '../../web/client/view/translations.js';
@@ -161,4 +161,17 @@ test('an own message with keepUnread can be the first unread one', () => {
 
 test('a message that only patches have changed is not marked as edited', () => {
   assert.deepEqual([isEdited({ editedMs: 1 }), isEdited({ editedMs: 1, unedited: true })], [true, false]);
+});
+
+test('a text counts as withheld only if it has changed since the user left', () => {
+  const withheld = { tsMs: 5, editedMs: 5 };
+  assert.ok(isTextWithheld(withheld) && isTextWithheld({ tsMs: 5, stream: 'finished' }));
+  for (const change of [
+    { body: 'Hi' },
+    { editedMs: 6 },
+    { editedMs: undefined },
+    { unedited: true },
+    { deleted: true },
+  ])
+    assert.ok(!isTextWithheld({ ...withheld, ...change }), JSON.stringify(change));
 });

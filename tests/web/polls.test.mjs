@@ -105,6 +105,22 @@ test("a subscriber who cannot post can vote, and a channel's older poll reloads 
   assert.equal(await page.locator('#new-poll').count(), 0);
 });
 
+test('a former member learns that votes and a later edit are unavailable', async () => {
+  ({ chat } = await bob('chat.create', { name: 'Club', members: ['ann'] }));
+  const { seq } = await bob('send', { chat, body: 'At six' });
+  const poll = await bob('send', { chat, body: 'Tea?\n1️⃣ Green\n2️⃣ Black', poll: { options: 2 } });
+  await bob('message.react', { chat, seq: poll.seq, reaction: '1️⃣' });
+  await openChat(page, 'Club');
+  await option('Green, 1 vote').waitFor();
+  await bob('chat.remove', { chat, members: ['ann'] });
+  await see('.poll', 'Votes are unavailable');
+  await bob('message.edit', { chat, seq, body: 'At seven' });
+  await page.reload();
+  await see('.bubble .body', 'The text of this message is unavailable');
+  await see('.poll', 'Votes are unavailable');
+  await option('Green', { exact: true, disabled: true }).waitFor();
+});
+
 test('an encrypted poll says what the server sees, here in Arabic and in the dark theme', async () => {
   await page.context().close();
   ({ page } = await login('dina', 'دينا', { locale: 'ar', colorScheme: 'dark', bypassCSP: true }));

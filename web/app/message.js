@@ -15,7 +15,7 @@ import {
   outgoingMessages,
 } from './media/files.js';
 import { linkCard } from './media/link_card.js';
-import { isEdited } from '../client/view/media/metadata.js';
+import { isEdited, isTextWithheld } from '../client/view/media/metadata.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { daysOf, foldLines, hasVanished, linesOf, runText } from '../client/view/lines.js';
@@ -191,11 +191,12 @@ function stored(model, chat, message, isNext, root) {
   const isAction = message.contentType === 'text/x-irc-action';
   const isForMe = !isMine && (message.mentionAll || message.mentions?.includes(me));
   const isPlaceholder = Boolean(deleted || message.undecryptable);
+  const note = isTextWithheld(message) ? t.textUnavailable : undefined;
   const classes = [
     isMine && 'mine',
     isForMe && 'for-me',
     isAction && 'action',
-    isPlaceholder && 'deleted',
+    (isPlaceholder || note) && 'deleted',
     deleted && 'gone',
     isNext && 'next',
   ];
@@ -216,7 +217,7 @@ function stored(model, chat, message, isNext, root) {
   const poll = custom ? undefined : pollViews(model, message)?.pollParts(model, shown, message);
   const isPhoto = !(isPlaceholder || custom || extra) && arePhotos(model, message.attachments, message);
   const files = message.attachments && attachments(model, message.attachments, message);
-  const hasText = !isPhoto || message.body || isAction;
+  const hasText = !isPhoto || message.body || isAction || note;
   const isTextLast =
     !(poll || translation || buttons || extra || card || status) &&
     (isPhoto || !message.attachments?.length) &&
@@ -263,7 +264,7 @@ function stored(model, chat, message, isNext, root) {
     text:
       custom ??
       (hasText
-        ? body(model, idOf(model, message), poll?.question ?? shown.body ?? '', {
+        ? body(model, idOf(model, message), note ?? poll?.question ?? shown.body ?? '', {
             author: isAction ? `${alias || names.publicOf(sender)} ` : '',
             time: isTextLast && !isEmoji ? withMark : '',
             lang: translation?.lang,
@@ -504,6 +505,7 @@ function rowDeps(model, chat, line) {
         line.message.stream === 'open' && model.state(Pacer).version,
         line.isNext,
         pollViews(model, line.message)?.hasEnded(model, line.message),
+        pollViews(model, line.message)?.lacksVotes(model),
         line.message.replies && model.followed(line.message.seq),
         threadDraft(model, chat.id, line.message.seq),
         names.version,

@@ -2,7 +2,7 @@
 import { truncate } from '../../client/text.js';
 import { canReact } from '../../client/view/actions.js';
 import { formatDeadline } from '../../client/view/format.js';
-import { readPoll, toggleVote } from '../../client/view/polls.js';
+import { areVotesHidden, readPoll, toggleVote } from '../../client/view/polls.js';
 import { locale, t } from '../../client/view/texts.js';
 import { addStyles } from '../elements/styles.js';
 import { icon } from '../icons.js';
@@ -43,6 +43,9 @@ export const votersLabel = () => t.poll.voters;
 /** A cached row must be rendered again when this changes. @param {Model} model @param {Partial<Message>} message */
 export const hasEnded = (model, { poll }) => model.serverNow >= (poll?.untilMs || Infinity);
 
+/** A cached row must be rendered again when this changes. @param {Model} model */
+export const lacksVotes = ({ client, chat }) => Boolean(chat && areVotesHidden(client, chat));
+
 /** A vote is a reaction, so without the attribute `polls`, it needs that action. @param {Model} model @param {Message} message */
 function canVote(model, message) {
   const { chat, isGuest } = model;
@@ -59,15 +62,16 @@ function vote(model, message, poll, index) {
 /**
  * @param {Poll['options'][number]} option
  * @param {boolean} isSingle
+ * @param {boolean} hasVotes
  * @param {() => void} [toggle] Absent if the user cannot vote.
  */
-function optionButton({ text, count, share, mine, canToggle }, isSingle, toggle) {
+function optionButton({ text, count, share, mine, canToggle }, isSingle, hasVotes, toggle) {
   const label = text.length > SHOWN_MAX ? `${truncate(text, SHOWN_MAX)}…` : text;
   const percent = isSingle ? [share.toLocaleString(locale, { style: 'percent' })] : [];
   // The message list is a live region, which would announce every vote.
-  return html`<button type="button" role="checkbox" aria-checked=${mine} aria-disabled=${!toggle || !canToggle} aria-label=${[label, t.votes(count), ...percent].join(', ')} aria-live="off" @click=${toggle}>
+  return html`<button type="button" role="checkbox" aria-checked=${mine} aria-disabled=${!toggle || !canToggle} aria-label=${hasVotes ? [label, t.votes(count), ...percent].join(', ') : label} aria-live="off" @click=${toggle}>
     <span class="poll-mark">${mine ? icon('check') : nothing}</span><bdi dir="auto">${label}</bdi>
-    <span class="poll-count">${count > 0 ? [count.toLocaleString(locale), ...percent].join(' · ') : ''}</span><span class="poll-bar" .style=${`--share: ${share}`}></span></button>`;
+    <span class="poll-count">${count > 0 ? [count.toLocaleString(locale), ...percent].join(' · ') : ''}</span>${hasVotes ? html`<span class="poll-bar" .style=${`--share: ${share}`}></span>` : nothing}</button>`;
 }
 
 /**
@@ -77,20 +81,21 @@ function optionButton({ text, count, share, mine, canToggle }, isSingle, toggle)
  * @param {Message} [message] Absent until the server has stored the poll.
  */
 export function pollParts(model, content, message) {
-  const poll = readPoll(content, model.serverNow);
+  const hasVotes = !lacksVotes(model);
+  const poll = readPoll(hasVotes ? content : { ...content, reactions: [] }, model.serverNow);
   if (!poll) return undefined;
   addStyles(STYLES);
   const { question, options, choices, untilMs, votes } = poll;
   model.state(PollUpdates).renderAt(untilMs);
-  const isVoter = message && canVote(model, message);
+  const isVoter = message && hasVotes && canVote(model, message);
   const buttons = options.map((option, i) =>
-    optionButton(option, choices === 1, isVoter ? () => vote(model, message, poll, i) : undefined),
+    optionButton(option, choices === 1, hasVotes, isVoter ? () => vote(model, message, poll, i) : undefined),
   );
   const instruction = choices > 1 ? t.pollChoose(choices) : t.poll.chooseOne;
   const hasDate = new Date(untilMs).getTime() > 0; // a sender can name a time beyond the range of Date
   const deadline = hasDate && !poll.hasEnded ? ` · ${t.pollEnds(formatDeadline(untilMs))}` : '';
   const view = html`<div class="poll" part="poll" role="group" aria-label=${truncate(question, SHOWN_MAX)} ?data-multiple=${choices > 1}>
     <p>${poll.hasEnded ? t.poll.ended : instruction}</p>${buttons}
-    <p aria-live="off">${t.votes(votes)}${deadline}</p>${content.encrypted ? html`<p>${t.poll.serverSees}</p>` : nothing}</div>`;
+    <p aria-live="off">${hasVotes ? t.votes(votes) : t.poll.votesUnavailable}${deadline}</p>${content.encrypted ? html`<p>${t.poll.serverSees}</p>` : nothing}</div>`;
   return { question, view };
 }

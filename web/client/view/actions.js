@@ -1,4 +1,5 @@
 // What the user may do with a message or a chat. Each kind of app builds its own menus from these decisions.
+import { isTextWithheld } from './media/metadata.js';
 import { splitPoll } from './poll_text.js';
 import { restrictionOf } from './posting.js';
 import { isAdminOrOwner, isEditable, isPermitted, outranks } from './roles.js';
@@ -74,7 +75,7 @@ export function messageActions(viewer, chat, message) {
     copy: Boolean(message.body),
     edit: isPresent && isMine && !message.forwarded && isEditable(chat, message) && isPermitted(chat, 'post'),
     pin: isPresent && isPermitted(chat, 'pin'),
-    forward: !message.expiresMs && message.stream !== 'open' && !message.undecryptable,
+    forward: !message.expiresMs && message.stream !== 'open' && !message.undecryptable && !isTextWithheld(message),
     thread: viewer.has('threads') && (hasThread(message) || canPost),
     readers: isMine && viewer.has('receipts') && !message.threadOnly && !chat.channel,
     report: !isMine,

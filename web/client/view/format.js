@@ -1,6 +1,6 @@
 // Formats dates, times, file sizes, system messages, presence and errors for display. Does not use the DOM.
 import { isImage } from './media/attachments.js';
-import { voiceOf } from './media/metadata.js';
+import { isTextWithheld, voiceOf } from './media/metadata.js';
 import { aliasOf, sanitizeName } from './names.js';
 import { intl, localTime } from './runtime.js';
 import { plainText } from './text/parser.js';
@@ -220,6 +220,7 @@ export function textOf(message, isOriginal = false) {
   if (deleted) return expiresMs ? t.disappeared : t.deleted;
   if (stream === 'open') return t.stream.open;
   if (undecryptable) return t.undecryptable[undecryptable];
+  if (isTextWithheld(message)) return t.textUnavailable;
   if (!body && voiceOf(message)) return t.voiceMessage;
   if (body && poll) return `📊 ${plainText(body.replace(POLL_OPTIONS, ''), contentType)}`;
   const labels = new Set(attachments.filter(({ preview }) => !preview).map(fileLabel));

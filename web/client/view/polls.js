@@ -72,6 +72,14 @@ export function readPoll({ body, poll, reactions = [] }, nowMs = Date.now()) {
 }
 
 /**
+ * Returns true for a former member, to whom the server sends no votes. Blocking a direct chat's peer counts as leaving.
+ * @param {Client} client
+ * @param {import('../index.js').Chat} chat
+ */
+export const areVotesHidden = (client, { channel, role, peer }) =>
+  !channel && (role === 'none' || client.me.blocked.includes(peer));
+
+/**
  * Adds or removes the user's vote. In a poll with one choice, a new vote replaces the earlier one.
  * @param {Client} client
  * @param {Message} message

@@ -41,6 +41,17 @@ export function isEdited(message) {
 }
 
 /**
+ * Returns true if the server has left out the text, because it changed after the user left the chat. The time of such
+ * an edit equals that of the message, and the end of a stream has none.
+ * @param {Message} message
+ */
+export function isTextWithheld(message) {
+  const { body, attachments, deleted, undecryptable, metadata, editedMs, unedited, tsMs, stream } = message;
+  if (body || deleted || undecryptable || metadata) return false;
+  return (stream === 'finished' && !attachments) || Boolean(editedMs && editedMs === tsMs && !unedited);
+}
+
+/**
  * Describes the recording, if this is a voice message.
  * @param {Pick<Message, 'metadata' | 'attachments'>} message
  * @returns {Voice | undefined}

@@ -2,6 +2,7 @@ import { useMemo, useState } from 'react';
 import { StyleSheet, Text } from 'react-native';
 import { useClient } from '../../../react/index.js';
 import { textOf } from '../../../view/format.js';
+import { isTextWithheld } from '../../../view/media/metadata.js';
 import { aliasOf } from '../../../view/names.js';
 import { AT_SIGN } from '../../../view/text/mention_syntax.js';
 import { mentionHighlighter, SIGNS_MAX } from '../../../view/text/mentions.js';
@@ -86,7 +87,7 @@ function FormattedText(props) {
 export function MessageText(props) {
   const { message } = props;
   useTexts(); // the shared formatters follow the language
-  if (isPlaceholder(message))
+  if (isPlaceholder(message) || isTextWithheld(message))
     return (
       <Label color="muted" style={styles.placeholder}>
         {textOf(message)}

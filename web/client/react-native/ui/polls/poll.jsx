@@ -4,7 +4,7 @@ import { StyleSheet, View } from 'react-native';
 import { useClient } from '../../../react/index.js';
 import { truncate } from '../../../text.js';
 import { formatDeadline } from '../../../view/format.js';
-import { readPoll, refreshPoll } from '../../../view/polls.js';
+import { areVotesHidden, readPoll, refreshPoll } from '../../../view/polls.js';
 import { locale } from '../../../view/texts.js';
 import { Touchable } from '../base/button.jsx';
 import { Icon } from '../base/icon.jsx';
@@ -14,7 +14,7 @@ import { useList } from '../chat/list_context.js';
 import { useClock, useTick } from '../clock.js';
 import { useTexts, useTheme } from '../contexts.js';
 import { useLatest } from '../stable.js';
-import { useClientValue } from '../viewer.js';
+import { useChatOf, useClientValue } from '../viewer.js';
 import { serverNow } from './shown.js';
 
 /**
@@ -37,8 +37,8 @@ function Mark({ isOn, isRound, isFaint }) {
   );
 }
 
-/** @param {import('../base/button.jsx').TouchableProps & {option: OptionData, isSingle: boolean}} props */
-function Option({ option: { text, count, share, mine, canToggle }, isSingle, ...props }) {
+/** @param {import('../base/button.jsx').TouchableProps & {option: OptionData, isSingle: boolean, hasVotes: boolean}} props */
+function Option({ option: { text, count, share, mine, canToggle }, isSingle, hasVotes, ...props }) {
   const t = useTexts();
   const { shade, strong } = useTheme();
   const label = text.length > SHOWN_MAX ? `${truncate(text, SHOWN_MAX)}…` : text;
@@ -47,7 +47,7 @@ function Option({ option: { text, count, share, mine, canToggle }, isSingle, ...
     <Touchable
       {...props}
       role="checkbox"
-      aria-label={[label, t.votes(count), ...percent].join(', ')}
+      aria-label={hasVotes ? [label, t.votes(count), ...percent].join(', ') : label}
       aria-checked={mine}
       style={styles.option}
     >
@@ -55,7 +55,7 @@ function Option({ option: { text, count, share, mine, canToggle }, isSingle, ...
         <Mark isOn={mine} isRound={isSingle} isFaint={!mine && (props.disabled || !canToggle)} />
         <Label style={common.fill}>{label}</Label>
         <Label kind="captionBold" color="muted">
-          {count.toLocaleString(locale)}
+          {hasVotes && count.toLocaleString(locale)}
         </Label>
       </View>
       <View style={[styles.bar, { backgroundColor: shade }]}>
@@ -92,7 +92,9 @@ export function Poll({ message, onLongPress }) {
   const t = useTexts();
   const client = useClient();
   const { traits, vote } = useList();
-  const read = () => readPoll(message, serverNow(client));
+  const chat = useChatOf(message.chat);
+  const hasVotes = useClientValue('me', () => !(chat && areVotesHidden(client, chat)));
+  const read = () => readPoll(hasVotes ? message : { ...message, reactions: [] }, serverNow(client));
   const hasEnded = useClock(() => Boolean(read()?.hasEnded));
   const poll = read();
   if (!poll) return null;
@@ -101,7 +103,10 @@ export function Poll({ message, onLongPress }) {
   const isStored = message.seq > 0;
   const instruction = choices > 1 ? t.pollChoose(choices) : t.poll.chooseOne;
   const hasDate = new Date(untilMs).getTime() > 0; // a sender can name a time beyond the range of Date
-  const totals = [t.votes(votes), hasDate && !hasEnded && t.pollEnds(formatDeadline(untilMs))];
+  const totals = [
+    hasVotes ? t.votes(votes) : t.poll.votesUnavailable,
+    hasDate && !hasEnded && t.pollEnds(formatDeadline(untilMs)),
+  ];
   return (
     <View>
       <Note text={hasEnded ? t.poll.ended : instruction} />
@@ -110,7 +115,8 @@ export function Poll({ message, onLongPress }) {
           key={option.emoji}
           option={option}
           isSingle={choices === 1}
-          disabled={hasEnded || !isStored || !traits.canVote}
+          hasVotes={hasVotes}
+          disabled={hasEnded || !isStored || !hasVotes || !traits.canVote}
           onPress={() => vote(message, index)}
           onLongPress={onLongPress}
         />
