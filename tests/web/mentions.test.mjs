@@ -33,6 +33,16 @@ test('mentions without a complete member list', async (t) => {
     assert.deepEqual(await mentionsOf(chat, '@Bob me'), ['u1']);
   });
 
+  await t.test('the first text with markup waits for the parser, which finds its mentions', async () => {
+    const { chat } = await as('ann', 'chat.create', { name: 'Code', members: ['owner', 'u1', 'u2'] });
+    await openChat(page, 'Code');
+    const text = '> @all\n`a` @u1\n```\n@all @u2';
+    await page.fill('#text', text);
+    await page.press('#text', 'Control+Enter');
+    assert.deepEqual(await mentionsOf(chat, text), ['u1']);
+    assert.equal((await as('owner', 'history', { chat })).messages.at(-1).mention_all, undefined);
+  });
+
   await t.test('a group that is opened offline mentions its authors, and loads its members later', async () => {
     const { chat } = await as('owner', 'chat.create', { name: 'Team', members: ['ann', 'u1', 'u2'] });
     await as('u2', 'send', { chat, body: 'Lunch?' });

@@ -12,13 +12,14 @@ import { createParser } from '../../web/client/view/text/markdown.js';
 import { begunMention, EVERYBODY, matchMembers, mentionedUsers } from '../../web/client/view/text/mention_syntax.js';
 import { OnDemand } from '../../web/app/text/on_demand.js';
 import { Pacer } from '../../web/app/text/pacer.js';
-import { isLoneEmoji, trimBlankLines } from '../../web/client/view/text/parser.js';
+import { forChat, isLoneEmoji, trimBlankLines } from '../../web/client/view/text/parser.js';
 import { moderationActions } from '../../web/client/view/actions.js';
 import { findReactors } from '../../web/client/view/reactors.js';
 import { mentionable, mentionHighlighter, mentionsOf, suggestMentions } from '../../web/client/view/text/mentions.js';
 
 const build = new URL('../../build/', import.meta.url);
 const parse = createParser(createRequire(new URL('page/', build))('markdown-it'));
+forChat.value = parse;
 const show = (node) => (typeof node === 'string' ? node : `{${node.tag} ${node.children.map(show).join('')}}`);
 const shown = (text) => parse(text).map(show).join('');
 const elements = (nodes) => nodes.flatMap((node) => (node.tag ? [node, ...elements(node.children)] : []));
@@ -213,6 +214,19 @@ test('mentions count after punctuation and in text without spaces', () => {
     undefined,
   ]);
   assert.deepEqual(['@ b', '@b\nc'].map(begunMention), [undefined, undefined]);
+});
+
+test('a mention counts only where the parser shows ordinary text, and never more often without the parser', (t) => {
+  t.after(() => (forChat.value = parse));
+  const names = [EVERYBODY, { user: 'ann', name: 'ann@example.org' }, { user: 'bob', name: 'Bob *Admin*' }];
+  const counts = (text) => mentionedUsers(text, names).size > 0;
+  const quiet = ['```\n@all', 'see\n```js\na\n@all', '> @all', '- > a @all', '``a ` @all``', 'www.example.org/@all'];
+  const plain = ['@all\n```\na', '> a\n@all', '_a_ @all', '@ann@example.org', '@Bob *Admin* hi'];
+  for (const text of quiet) assert.ok(!counts(text), text);
+  for (const text of [...plain, '`a` @all', '` @all', '2 > 1 @all', '_@all_ hi']) assert.ok(counts(text), text);
+  forChat.value = undefined;
+  for (const text of quiet) assert.ok(!counts(text), text);
+  for (const text of plain) assert.ok(counts(text), text);
 });
 
 test('suggestions continue after a space, and end with the name', () => {

@@ -30,7 +30,7 @@ import { keepScroll } from './scroll.js';
 import { showError, showToast } from './text.js';
 import { handleComposerKey } from './text/composer_keys.js';
 import { emojiButton, expandShortcode } from './text/emoji.js';
-import { arrivalOfMembers, mentionsIn } from './text/mentions.js';
+import { arrivalOfMentions, mentionsIn } from './text/mentions.js';
 import { trimBlankLines } from '../client/view/text/parser.js';
 import { activeSuggestionId, closeSuggestions, suggestionList, updateSuggestions } from './text/suggestions.js';
 import { t } from '../client/view/texts.js';
@@ -288,7 +288,7 @@ function submit(model, chat, hasWaited = false) {
   const text = trimBlankLines(draft.text);
   const reading = readingFiles(model);
   if (reading) return void reading.then(() => submit(model, chat));
-  const arrival = !hasWaited && arrivalOfMembers(model, chat, text);
+  const arrival = !hasWaited && arrivalOfMentions(model, chat, text);
   const isUnchanged = () => model.drafts.get(chat).text === draft.text && !model.edits.has(chat.id);
   if (arrival) return void arrival.then((isOpen) => isOpen && isUnchanged() && submit(model, chat, true));
   const hasFiles = filesFor(model, chat.id).length > 0;

@@ -10,6 +10,7 @@ import { html, live, nothing } from '../lit.js';
 import { openPopup } from '../popup.js';
 import { limitTo } from '../text.js';
 import { isComposing } from '../text/keys.js';
+import { forChat } from '../../client/view/text/parser.js';
 import { loadMembers, mentionsIn } from '../text/mentions.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
@@ -152,6 +153,7 @@ export function openPollForm(model, chat) {
   if (chat.id !== model.openId) return; // the user has moved on during the download
   addStyles(STYLES);
   loadMembers(model, chat); // the question may mention them
+  forChat.request?.(); // the parser finds the mentions
   const { forms } = model.state(State);
   const form = forms.get(chat.id) ?? new PollForm(model);
   forms.set(chat.id, form);

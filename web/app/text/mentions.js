@@ -1,6 +1,7 @@
 // Mentions: finds the users that a draft mentions, and suggests members after an @.
 import { avatar } from '../text.js';
-import { AT_SIGN } from '../../client/view/text/mention_syntax.js';
+import { loadParser } from './lazy_parsers.js';
+import { AT_SIGN, mentionsAwaitParser } from '../../client/view/text/mention_syntax.js';
 import { mentionable, mentionsOf, suggestMentions } from '../../client/view/text/mentions.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
@@ -8,7 +9,7 @@ import { mentionable, mentionsOf, suggestMentions } from '../../client/view/text
 
 const PAGES_MAX = 10; // maximum pages of members to load for suggestions
 const KEPT_MAX = 50; // the server's limit for the mentions of one message
-const WAIT_MS = 2000; // how long a message with an at sign waits for the members
+const WAIT_MS = 2000; // how long a message with an at sign waits for the members and the parser
 
 class State {
   /** @type {Promise<void> | undefined} */
@@ -71,19 +72,26 @@ export async function loadMembers(model, chat) {
   return true;
 }
 
+/** Loads the members if an at sign may name a missing one. @param {Model} model @param {Chat} chat @param {string} text */
+function arrivalOfMembers(model, chat, text) {
+  if (!canLoadMembers(model, chat)) return undefined;
+  const { mentions = [], mentionAll = false } = mentionsIn(model, chat, text);
+  if (text.split(AT_SIGN).length - 1 <= mentions.length + Number(mentionAll)) return undefined;
+  return model.state(State).loading ?? loadMembers(model, chat);
+}
+
 /**
- * Returns a promise if the text has an at sign that may name a member who has not loaded yet, as in a pasted text or a
- * restored draft. It resolves with true if the chat is still open.
+ * Returns a promise if the text's mentions depend on members or a parser that have not loaded yet, as with a pasted
+ * text or a restored draft. It resolves with true if the chat is still shown.
  * @param {Model} model
  * @param {Chat} chat
  * @param {string} text
  */
-export function arrivalOfMembers(model, chat, text) {
-  if (!canLoadMembers(model, chat)) return undefined;
-  const { mentions = [], mentionAll = false } = mentionsIn(model, chat, text);
-  if (text.split(AT_SIGN).length - 1 <= mentions.length + Number(mentionAll)) return undefined;
-  const loading = model.state(State).loading ?? loadMembers(model, chat);
-  return Promise.race([loading, new Promise((done) => setTimeout(done, WAIT_MS))]).then(() => model.openId === chat.id);
+export function arrivalOfMentions(model, chat, text) {
+  const loads = [arrivalOfMembers(model, chat, text), mentionsAwaitParser(text) && loadParser()];
+  if (!loads.some(Boolean)) return undefined;
+  const timeout = new Promise((done) => setTimeout(done, WAIT_MS));
+  return Promise.race([Promise.all(loads), timeout]).then(() => model.shownChat?.id === chat.id);
 }
 
 /**

@@ -3,7 +3,7 @@ import { html, nothing } from '../lit.js';
 import { composerBox, composerId } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { begunShortcode, emojiLibrary, replaceInComposer } from './emoji.js';
-import { AT_SIGN, begunMention } from '../../client/view/text/mention_syntax.js';
+import { AT_SIGN, begunMention, mentionsAwaitParser } from '../../client/view/text/mention_syntax.js';
 import { loadMembers, suggestMembers } from './mentions.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
@@ -49,6 +49,7 @@ export function updateSuggestions(model, chat, threadOnly = false) {
     offer(model, chat, threadOnly);
   if (model.state(State).begun.startsWith(':') && !emojiLibrary(model).value) emojiLibrary(model).load().then(again);
   if (AT_SIGN.test(composerBox(model).value)) loadMembers(model, chat).then(again);
+  mentionsAwaitParser(composerBox(model).value); // requests the parser, for which an edit does not wait
 }
 
 /** @param {Model} model */

@@ -15,7 +15,7 @@ import { postingRestriction } from '../people.js';
 import { showToast } from '../text.js';
 import { handleComposerKey } from '../text/composer_keys.js';
 import { emojiButton, expandShortcode } from '../text/emoji.js';
-import { arrivalOfMembers, mentionsIn } from '../text/mentions.js';
+import { arrivalOfMentions, mentionsIn } from '../text/mentions.js';
 import { trimBlankLines } from '../../client/view/text/parser.js';
 import { activeSuggestionId, closeSuggestions, suggestionList, updateSuggestions } from '../text/suggestions.js';
 import { t } from '../../client/view/texts.js';
@@ -144,7 +144,7 @@ function submit(model, chat, root, onSent, hasWaited = false) {
   if (reading) return void reading.then(() => submit(model, chat, root, onSent));
   const { text, replyTo } = draftOf(model, key);
   const body = trimBlankLines(text);
-  const arrival = !hasWaited && arrivalOfMembers(model, chat, body);
+  const arrival = !hasWaited && arrivalOfMentions(model, chat, body);
   const isUnchanged = () =>
     model.panel === `thread-${root}` && draftOf(model, key).text === text && !model.edits.has(key);
   if (arrival) return void arrival.then((isOpen) => isOpen && isUnchanged() && submit(model, chat, root, onSent, true));

@@ -1,5 +1,6 @@
 // Finds @mentions in text. The composer and the message view share these rules. Does not use the DOM.
 import { fold, matchesQuery } from '../../matching.js';
+import { lacksParser, parse } from './parser.js';
 
 /** @typedef {{user: string, name: string}} Name */
 
@@ -13,7 +14,10 @@ const NAME_GOES_ON = /^(?:[\p{L}\p{M}\p{N}_]|[.-][a-z\d])/iu;
 // In these scripts, the next word or a particle follows a name without a space.
 const UNSPACED =
   /^[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{sc=Hangul}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}]/u;
-const CODE_OR_URL = /```[\s\S]*?```|`[^`\n]+`|(?:https?:\/\/|\bwww\.)[!-~]+/gi;
+// A mention in these elements notifies no one.
+const QUIET_TAGS = ['code', 'pre', 'listing', 'formula', 'a', 'link', 'blockquote'];
+// Without a parser, this much of a text might be in such an element.
+const MAYBE_QUIET = /`[\s\S]*|>.*|(?::\/\/|www\.)\S*/gi;
 
 /** Chinese and Japanese keyboards type the full-width form. */
 export const AT_SIGN = /[@＠]/;
@@ -64,13 +68,44 @@ function isNameAt(text, at, name) {
   return UNSPACED.test(next) || !NAME_GOES_ON.test(next);
 }
 
+/** @param {import('./markdown.js').Node} node @returns {string[]} */
+function ownWords(node) {
+  if (typeof node === 'string') return [node];
+  return QUIET_TAGS.includes(node.tag) ? [] : node.children.flatMap(ownWords);
+}
+
 /**
- * Returns the IDs of the users that a text mentions outside code and URLs.
+ * Returns true if mentionedUsers() may miss a mention until the parser has loaded, and requests the parser.
+ * @param {string} text
+ * @param {string} [contentType]
+ */
+export const mentionsAwaitParser = (text, contentType) =>
+  AT_SIGN.test(text) && AT_SIGN.test(text.match(MAYBE_QUIET)?.join('') ?? '') && lacksParser(text, contentType);
+
+/**
+ * Returns the IDs of the users that a text mentions outside what its bubble shows as code, links and quotes.
  * @param {string} text
  * @param {Name[]} names
+ * @param {string} [contentType]
  */
-export const mentionedUsers = (text, names) =>
-  new Set(findMentions(text.replace(CODE_OR_URL, ' '), names).map(({ user }) => user));
+export function mentionedUsers(text, names, contentType) {
+  // A name can look like markup or an address, so the parser gets a plain alias in its place.
+  /** @type {Map<string, string>} */
+  const aliases = new Map();
+  let masked = '';
+  let done = 0;
+  for (const { user, start, end } of findMentions(text, names)) {
+    if (!aliases.has(user)) aliases.set(user, `parleymention${aliases.size}`);
+    masked += text.slice(done, start + 1) + aliases.get(user);
+    done = end;
+  }
+  masked += text.slice(done);
+  const words = lacksParser(masked, contentType)
+    ? masked.replace(MAYBE_QUIET, ' ')
+    : parse(masked, contentType).flatMap(ownWords).join('\n');
+  const all = [...names, ...[...aliases].map(([user, name]) => ({ user, name }))];
+  return new Set(findMentions(words, all).map(({ user }) => user));
+}
 
 /**
  * Returns the partial name if the text may end in an unfinished mention. A name can contain spaces.

@@ -52,12 +52,13 @@ const namesOf = ({ names }, user) => [...new Set([names.publicOf(user), user])].
  * @param {string[]} members From mentionable().
  * @param {string} text
  * @param {boolean} threadOnly
+ * @param {string} [contentType]
  */
-function mentionOptions(viewer, chat, members, text, threadOnly) {
+function mentionOptions(viewer, chat, members, text, threadOnly, contentType) {
   if (!AT_SIGN.test(text)) return {};
   const names = others(viewer, chat, members).flatMap((user) => namesOf(viewer, user));
   if (mayMentionAll(chat, threadOnly)) names.push(EVERYBODY);
-  const found = mentionedUsers(text, names);
+  const found = mentionedUsers(text, names, contentType);
   const mentionAll = found.delete(EVERYBODY.user);
   return { mentions: [...found], mentionAll };
 }
@@ -66,15 +67,15 @@ function mentionOptions(viewer, chat, members, text, threadOnly) {
  * Returns the mention options for the client's send() and edit(). A mention stays if the old text does not show it, as
  * when the user has another name by now, or an app has set it.
  * @param {{viewer: Viewer, chat: Chat, members: string[]}} context
- * @param {Pick<Message, 'body' | 'mentions' | 'mentionAll'>} old Empty for a new message.
+ * @param {Pick<Message, 'body' | 'mentions' | 'mentionAll' | 'contentType'>} old Empty for a new message.
  * @param {string} text
  * @param {boolean} threadOnly
  */
 export function mentionsOf({ viewer, chat, members }, old, text, threadOnly) {
-  const { body = '', mentions = [], mentionAll = false } = old;
+  const { body = '', mentions = [], mentionAll = false, contentType } = old;
   const candidates = [...new Set([...members, ...mentions])];
-  const before = mentionOptions(viewer, chat, candidates, body, false);
-  const after = mentionOptions(viewer, chat, candidates, text, threadOnly);
+  const before = mentionOptions(viewer, chat, candidates, body, false, contentType);
+  const after = mentionOptions(viewer, chat, candidates, text, threadOnly, contentType);
   const hidden = mentions.filter((user) => !before.mentions?.includes(user));
   return {
     mentions: [...new Set([...hidden, ...(after.mentions ?? [])])],

@@ -33,6 +33,18 @@ const EMOJI = new RegExp(`^(?:\\p{RI}{2}|${PICTURE}(?:\\u200d${PICTURE}){0,3})$`
 /** @param {string} text */
 export const isLoneEmoji = (text) => EMOJI.test(text.trim());
 
+/** Returns false for a text without markup. @param {string} text @param {string} contentType */
+const dialectOf = (text, contentType) =>
+  DOCUMENT_TYPE.test(contentType) ? forDocuments : MAY_HAVE_MARKUP.test(text) && forChat;
+
+/** Returns true if the text needs a parser that has not loaded, and requests it. @param {string} text */
+export function lacksParser(text, contentType = '') {
+  const dialect = dialectOf(text, contentType);
+  if (!dialect || dialect.value) return false;
+  dialect.request?.();
+  return true;
+}
+
 /**
  * @param {string} body
  * @param {string} [contentType]
@@ -41,7 +53,7 @@ export const isLoneEmoji = (text) => EMOJI.test(text.trim());
  */
 export function parse(body, contentType = '', stream = '', hasFormulas = true) {
   const text = trimBlankLines(body);
-  const parser = DOCUMENT_TYPE.test(contentType) ? forDocuments : MAY_HAVE_MARKUP.test(text) && forChat;
+  const parser = dialectOf(text, contentType);
   if (!parser) return [text];
   if (parser.value) return parser.value(text, stream, hasFormulas);
   parser.request?.();
