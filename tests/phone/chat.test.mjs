@@ -193,6 +193,36 @@ test('a waiting text can be corrected or discarded', async (t) => {
   assert.equal(last.body, 'Typo');
 });
 
+test('the correction of a waiting text leaves the draft alone, and is an edit once the text has left', async (t) => {
+  const { phone, chat } = await openGroup(t, 'xia');
+  const hasText = (text) => phone.until(`the field has "${text}"`, () => phone.find(INPUT).text === text);
+  await phone.setOnline(false);
+  for (const text of ['Frist', 'Scond']) {
+    await send(phone, text);
+    await phone.see(message(text));
+  }
+  await phone.type(INPUT, 'A draft');
+  await choose(phone, 'Scond', 'Edit and resend');
+  await hasText('Scond');
+  await phone.fill(INPUT, 'Second');
+  await phone.tap(button('Send'));
+  await phone.see(message('Second'));
+  await hasText('A draft');
+
+  await choose(phone, 'Frist', 'Edit and resend');
+  await hasText('Frist');
+  await phone.setOnline(true);
+  await phone.see({ label: /^You: Second, .*delivered$/ });
+  await phone.fill(INPUT, 'First');
+  await phone.tap(button('Send'));
+  await hasText('A draft');
+  await phone.until('bob has both corrections', async () => {
+    const { messages } = await world.bob.history(chat);
+    const bodies = messages.filter(({ sender, kind }) => sender === 'xia' && kind === 'text').map(({ body }) => body);
+    return bodies.join() === 'First,Second';
+  });
+});
+
 test('a stream grows and stops, an upload shows its progress, and a message disappears', async (t) => {
   const { phone, chat } = await openGroup(t, 'eve');
   const streamed = world.bob.stream({ chat }, async function* (signal) {

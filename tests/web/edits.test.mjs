@@ -182,3 +182,45 @@ test('the forward menu can be searched when there are many chats', async () => {
   assert.deepEqual(page.problems, []);
   await context.close();
 });
+
+test('"Edit and resend" leaves the draft alone, in the chat and in a thread', async () => {
+  const { page, context } = await login('rex', 'Rex');
+  await startChat(page, 'rex');
+  await say(page, 'root');
+  await confirmed(page);
+  const hasText = (box, text) => until(`the composer has "${text}"`, async () => (await page.inputValue(box)) === text);
+  const reject = (fields) =>
+    page.evaluate(async (message) => {
+      const { model } = await import('/app/model.js');
+      const replyTo = message.threadOnly ? model.chat.last.seq : undefined;
+      const metadata = { text: 'x'.repeat(20000) }; // too large
+      model.send(model.newMessageId(), { chat: model.openId, replyTo, metadata, ...message });
+    }, fields);
+  const resend = (list, text) => page.locator(`${list} .failed`, { hasText: text }).locator('.again').click();
+
+  await page.fill('#text', 'my draft');
+  for (const body of ['frist', 'regret']) {
+    await reject({ body });
+    await resend('#messages', body);
+    await hasText('#text', body);
+  }
+  await page.locator('.correction').getByRole('button', { name: 'Discard' }).click();
+  await hasText('#text', 'frist');
+  await page.reload();
+  await hasText('#text', 'frist');
+  await page.fill('#text', '');
+  await say(page, 'first');
+  await stored(page, 'first');
+  await hasText('#text', 'my draft');
+
+  await choose(page, 'first', 'Reply in thread');
+  await page.fill('#thread-text', 'thread draft');
+  await reject({ body: 'rpely', threadOnly: true });
+  await resend('#thread-messages', 'rpely');
+  await hasText('#thread-text', 'rpely');
+  await page.press('#thread-text', 'Enter');
+  await page.locator('#thread-messages .bubble[data-seq]', { hasText: 'rpely' }).waitFor();
+  await hasText('#thread-text', 'thread draft');
+  assert.deepEqual([await page.locator('.correction').count(), page.problems], [0, []]);
+  await context.close();
+});

@@ -3,6 +3,7 @@
 import { typeIn } from '../client/open_chats.js';
 import { secondsLeft, slowModeNote } from './channels/slow_mode.js';
 import { composerMenuButton } from './composer_menu.js';
+import { changeCorrection, correctionBanner, correctionIn, endCorrection, moveCorrections } from './corrections.js';
 import { timerNote } from './disappearing.js';
 import { conversionNote } from './encryption/start.js';
 import { thumbnail } from './media/attachments.js';
@@ -154,20 +155,22 @@ function writeNow(model, chat, change) {
   if (!chat.pending) save(model, chat.id);
 }
 
+/** Returns what the composer holds, unless it shows an edit. @param {Model} model @param {Chat} chat */
+const wordsOf = (model, chat) => correctionIn(model, chat.id) ?? model.drafts.get(chat);
+
+/** @type {typeof write} */
+function setWords(model, chat, change) {
+  if (!changeCorrection(model, chat.id, change)) write(model, chat, change);
+}
+
 /**
- * Puts a text before the chat's draft.
+ * Puts the text of an unsent message back into the composer, after clearComposer().
  * @param {Model} model
  * @param {Chat} chat
  * @param {Partial<import('../client/index.js').NewMessage>} fields
  */
-function prependToDraft(model, chat, { body, replyTo = 0 }) {
-  const draft = model.drafts.get(chat);
-  writeNow(model, chat, { text: [body, draft.text].filter(Boolean).join('\n'), replyTo: draft.replyTo || replyTo });
-}
-
-/** Puts the text of an unsent message back into the composer, at the user's request. @type {typeof prependToDraft} */
-export function restoreToComposer(model, chat, fields) {
-  prependToDraft(model, chat, fields);
+export function restoreToComposer(model, chat, { body: text = '', replyTo = 0 }) {
+  if (!changeCorrection(model, chat.id, { text, replyTo })) writeNow(model, chat, { text, replyTo });
   focus(model);
 }
 
@@ -179,9 +182,11 @@ export function restoreToComposer(model, chat, fields) {
  */
 export function moveDraft(model, from, to) {
   moveFiles(model, from.id, to.id);
+  moveCorrections(model, from.id, to.id);
   const { text } = model.drafts.get(from);
   if (!text) return;
-  if (text !== model.drafts.get(to).text) prependToDraft(model, to, { body: text }); // another tab may have moved it
+  const existing = model.drafts.get(to).text; // another tab may have moved the text already
+  if (text !== existing) writeNow(model, to, { text: [text, existing].filter(Boolean).join('\n') });
   write(model, from, { text: '', replyTo: 0 });
 }
 
@@ -194,7 +199,7 @@ export function moveDraft(model, from, to) {
  */
 export function reply(model, chat, { seq }) {
   model.edits.delete(chat.id);
-  write(model, chat, { replyTo: seq });
+  setWords(model, chat, { replyTo: seq });
   focus(model);
 }
 /** @param {Message} message @returns {import('./view_model.js').Edit} */
@@ -217,7 +222,7 @@ export function edit(model, chat, message) {
 }
 /** @param {Model} model @param {Chat} chat */
 function cancel(model, chat) {
-  if (!model.edits.delete(chat.id)) write(model, chat, { replyTo: 0 });
+  if (!model.edits.delete(chat.id)) setWords(model, chat, { replyTo: 0 });
   model.changed();
   focus(model);
 }
@@ -255,7 +260,7 @@ export function saveEdit(model, chat, editing, key = chat.id) {
  */
 function banner(model, chat) {
   const editing = model.edits.get(chat.id);
-  const { replyTo } = model.drafts.get(chat);
+  const { replyTo } = wordsOf(model, chat);
   if (!editing && !replyTo) return nothing;
   const about = model.find(editing?.seq ?? replyTo);
   const shown = about && shownOf(model, about, { isOriginal: Boolean(editing) });
@@ -283,26 +288,27 @@ export function resizeTextarea(model, id = 'text') {
 function submit(model, chat, hasWaited = false) {
   const editing = model.edits.get(chat.id);
   if (editing) return saveEdit(model, chat, editing);
-  const draft = model.drafts.get(chat);
+  const draft = wordsOf(model, chat);
   const { replyTo } = draft;
   const text = trimBlankLines(draft.text);
   const reading = readingFiles(model);
   if (reading) return void reading.then(() => submit(model, chat));
   const arrival = !hasWaited && arrivalOfMentions(model, chat, text);
-  const isUnchanged = () => model.drafts.get(chat).text === draft.text && !model.edits.has(chat.id);
+  const isUnchanged = () => wordsOf(model, chat).text === draft.text && !model.edits.has(chat.id);
   if (arrival) return void arrival.then((isOpen) => isOpen && isUnchanged() && submit(model, chat, true));
   const hasFiles = filesFor(model, chat.id).length > 0;
   if (!text.trim() && !hasFiles) return;
   if (secondsLeft(model, chat) > 0) return; // Slow mode is counting down, so leave the text in the composer.
   // Check the text length now, so that no files are uploaded for a message that would be rejected.
   if (hasFiles && isTooLong(text)) return showError(model, { name: 'text_too_long' });
-  writeNow(model, chat, { text: '', replyTo: 0 });
+  if (!correctionIn(model, chat.id)) writeNow(model, chat, { text: '', replyTo: 0 });
   closeSuggestions(model);
   model.goToEnd();
   const message = { chat: chat.id, body: text, ...(replyTo && { replyTo }), ...mentionsIn(model, chat, text) };
   if (chat.pending) chat.pending.send(message);
   else if (hasFiles) sendFiles(model, model.newMessageId(), message);
   else model.send(model.newMessageId(), message);
+  endCorrection(model, chat.id);
 }
 
 /**
@@ -320,7 +326,7 @@ function typed(model, chat, e) {
     model.edits.set(chat.id, { ...editing, text, isChanged: true });
     return model.changed();
   }
-  write(model, chat, { text });
+  setWords(model, chat, { text });
   if (chat.id === model.openId && model.has('typing')) typeIn(model.client, chat.id, text !== '');
 }
 
@@ -368,13 +374,13 @@ const keepFocus = (/** @type {Event} */ e) =>
 
 /** @param {Model} model @param {Chat} chat */
 export function composer(model, chat) {
-  const text = model.edits.get(chat.id)?.text ?? model.drafts.get(chat).text;
+  const text = model.edits.get(chat.id)?.text ?? wordsOf(model, chat).text;
   const send = (/** @type {Event} */ e) => {
     e.preventDefault();
     submit(model, chat);
   };
   const files = model.edits.has(chat.id) ? nothing : chosenFiles(model, { chat: chat.id });
-  return html`${conversionNote(model, chat)}${timerNote(chat)}${slowModeNote(model, chat)}${banner(model, chat)}${files}${suggestionList(model)}
+  return html`${conversionNote(model, chat)}${timerNote(chat)}${slowModeNote(model, chat)}${correctionBanner(model, chat.id)}${banner(model, chat)}${files}${suggestionList(model)}
     <form id="composer" class="composer" part="composer" @submit=${send} @mousedown=${keepFocus}>
       ${composerMenuButton(model)}${attachButton(model, chat.id)}
       <textarea id="text" part="input" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${activeSuggestionId(model) ?? nothing} dir="auto"

@@ -3,6 +3,7 @@ import { truncate } from '../client/text.js';
 import { annotationDeps, buttonCard, isTranslated, translationParts } from './annotations.js';
 import { arePhotos, attachments, attachmentDeps, thumbnail } from './media/attachments.js';
 import { restoreToComposer } from './composer.js';
+import { asChat, clearComposer } from './corrections.js';
 import { trustMark } from './encryption/start.js';
 import {
   asAttachments,
@@ -318,6 +319,7 @@ export async function editAndResend(model, item, shownIn) {
   const upload = uploadOf(model, item);
   if (!upload && !item.error && !(await withdraw(model, item))) return;
   const key = root ? threadKey(chat.id, root) : chat.id;
+  clearComposer(model, root ? asChat(key) : chat);
   if (upload) cancelUpload(model, upload, key);
   else restoreFiles(model, item, key);
   if (root)

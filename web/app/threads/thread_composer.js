@@ -3,6 +3,7 @@
 import { typeIn } from '../../client/open_chats.js';
 import { secondsLeft } from '../channels/slow_mode.js';
 import { editLast, editOf, resizeTextarea, saveEdit } from '../composer.js';
+import { asChat, changeCorrection, correctionBanner, correctionIn, endCorrection } from '../corrections.js';
 import { isFromBlocked } from '../../client/view/blocked.js';
 import { formatDuration } from '../../client/view/format.js';
 import { shownOf } from '../../client/view/shown.js';
@@ -32,10 +33,9 @@ class State {
   alsoToChat = new Set();
 }
 
-/** A thread's draft is stored like that of a chat with this ID. */
-const asChat = (/** @type {string} */ key) => ({ id: key, draft: '', draftReplyTo: 0 });
 /** `replyTo` is 0 for a reply to the thread's first message. */
-const draftOf = (/** @type {Model} */ model, /** @type {string} */ key) => model.drafts.get(asChat(key));
+const draftOf = (/** @type {Model} */ model, /** @type {string} */ key) =>
+  correctionIn(model, key) ?? model.drafts.get(asChat(key));
 
 /**
  * @param {Model} model
@@ -43,6 +43,7 @@ const draftOf = (/** @type {Model} */ model, /** @type {string} */ key) => model
  * @param {Partial<Draft>} change
  */
 function write(model, key, change) {
+  if (changeCorrection(model, key, change)) return;
   const { unsaved } = model.state(State);
   model.drafts.write(asChat(key), change);
   if (model.isPersistent && model.drafts.writeLocally(asChat(key), change)) unsaved.delete(key);
@@ -95,18 +96,16 @@ function isThreadOnly(model, key) {
 }
 
 /**
- * Opens the thread, and puts the text of an unsent reply back into its composer.
+ * Opens the thread, and puts the text of an unsent reply back into its composer, after clearComposer().
  * @param {Model} model
  * @param {string} chat
  * @param {number} root
  * @param {Partial<import('../../client/index.js').NewMessage>} fields
  */
-export function restoreToThread(model, chat, root, { body, replyTo = 0, threadOnly }) {
+export function restoreToThread(model, chat, root, { body = '', replyTo = 0, threadOnly }) {
   const key = threadKey(chat, root);
-  const draft = draftOf(model, key);
-  const text = [body, draft.text].filter(Boolean).join('\n');
-  write(model, key, { text, replyTo: draft.replyTo || (replyTo === root ? 0 : replyTo) });
-  setAlsoToChat(model, key, !threadOnly && (!draft.text || !isThreadOnly(model, key)));
+  write(model, key, { text: body, replyTo: replyTo === root ? 0 : replyTo });
+  setAlsoToChat(model, key, !threadOnly);
   openThread(model, root);
   model.dom.byId('thread-text')?.focus();
 }
@@ -163,6 +162,7 @@ function submit(model, chat, root, onSent, hasWaited = false) {
     model.client.followThread(chat.id, root).catch(() => {});
   if (hasFiles) sendFiles(model, model.newMessageId(), message, key);
   else model.send(model.newMessageId(), message);
+  endCorrection(model, key);
   onSent();
 }
 
@@ -218,7 +218,7 @@ export function threadComposer(model, chat, root, onSent) {
       editLast: () => editing || editLast(model, chat, root, (own) => editInThread(model, own)),
     });
   const keepFocus = (/** @type {Event} */ e) => e.target !== model.dom.byId('thread-text') && e.preventDefault();
-  return html`${banner(model, key)}${editing ? nothing : chosenFiles(model, { chat: key })}${suggestionList(model, 'thread-text')}
+  return html`${correctionBanner(model, key)}${banner(model, key)}${editing ? nothing : chosenFiles(model, { chat: key })}${suggestionList(model, 'thread-text')}
     <form class="composer" part="composer" data-key=${key} @submit=${send} @mousedown=${keepFocus}>${attachButton(model, key)}
       <textarea id="thread-text" part="input" rows="1" placeholder=${t.reply} aria-label=${t.replyInThread} aria-controls=${activeSuggestionId(model) ? 'names' : nothing} dir="auto"
         aria-activedescendant=${activeSuggestionId(model) ?? nothing} .value=${live((editing ?? draftOf(model, key)).text)} @input=${typed} @keydown=${pressed}

@@ -193,6 +193,7 @@ export default {
   replyButtons: 'أزرار الرد',
   messageOptions: 'خيارات الرسالة',
   writeAgain: 'تعديل وإعادة الإرسال',
+  draftReturns: 'ستعود مسودتك بعد ذلك.',
   mayBeSent: 'ربما أُرسلت هذه الرسالة بالفعل.',
   discard: 'تجاهل',
   filesOnWay: 'جارٍ رفع الملفات',

@@ -168,6 +168,7 @@ export default {
   replyButtons: 'Antwortschaltflächen',
   messageOptions: 'Nachrichtenoptionen',
   writeAgain: 'Bearbeiten und erneut senden',
+  draftReturns: 'Dein Entwurf erscheint danach wieder.',
   mayBeSent: 'Diese Nachricht wurde möglicherweise schon gesendet.',
   discard: 'Verwerfen',
   filesOnWay: 'Dateien werden hochgeladen',

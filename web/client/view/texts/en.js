@@ -165,6 +165,7 @@ export default {
   replyButtons: 'Reply buttons',
   messageOptions: 'Message options',
   writeAgain: 'Edit and resend',
+  draftReturns: 'Your draft returns afterwards.',
   mayBeSent: 'This message may already have been sent.',
   discard: 'Discard',
   filesOnWay: 'Uploading files',

@@ -177,6 +177,7 @@ export default {
   replyButtons: 'Botones de respuesta',
   messageOptions: 'Opciones del mensaje',
   writeAgain: 'Editar y volver a enviar',
+  draftReturns: 'Tu borrador volverá después.',
   mayBeSent: 'Es posible que este mensaje ya se haya enviado.',
   discard: 'Descartar',
   filesOnWay: 'Subiendo archivos',

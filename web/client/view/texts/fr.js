@@ -174,6 +174,7 @@ export default {
   replyButtons: 'Boutons de réponse',
   messageOptions: 'Options du message',
   writeAgain: 'Modifier et renvoyer',
+  draftReturns: 'Votre brouillon réapparaîtra ensuite.',
   mayBeSent: 'Ce message a peut-être déjà été envoyé.',
   discard: 'Abandonner',
   filesOnWay: 'Envoi des fichiers',

@@ -161,6 +161,7 @@ export default {
   replyButtons: '返信ボタン',
   messageOptions: 'メッセージのオプション',
   writeAgain: '編集して再送信',
+  draftReturns: '下書きはこの後に戻ります。',
   mayBeSent: 'このメッセージはすでに送信された可能性があります。',
   discard: '破棄',
   filesOnWay: 'ファイルをアップロード中',

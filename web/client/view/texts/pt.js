@@ -165,6 +165,7 @@ export default {
   replyButtons: 'Botões de resposta',
   messageOptions: 'Opções da mensagem',
   writeAgain: 'Editar e reenviar',
+  draftReturns: 'Seu rascunho volta em seguida.',
   mayBeSent: 'Esta mensagem pode já ter sido enviada.',
   discard: 'Descartar',
   filesOnWay: 'Enviando arquivos',

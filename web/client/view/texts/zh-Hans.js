@@ -159,6 +159,7 @@ export default {
   replyButtons: '回复按钮',
   messageOptions: '消息选项',
   writeAgain: '编辑并重新发送',
+  draftReturns: '之后会恢复你的草稿。',
   mayBeSent: '此消息可能已发送。',
   discard: '放弃',
   filesOnWay: '正在上传文件',

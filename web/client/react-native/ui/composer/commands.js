@@ -1,5 +1,6 @@
 // What the user can do in the composer. Each command reads the stores and not a render's copy of them, so the second
 // tap of a double tap finds nothing to send.
+import { loadedMessages } from '../../../react/conversation.js';
 import { allowsPlaintext } from '../../../view/policies.js';
 import { isTooLong } from '../../../view/posting.js';
 import { trimBlankLines } from '../../../view/text/parser.js';
@@ -63,24 +64,31 @@ export function reply({ composition, draft, thread, moveCursor }, { seq }) {
 export const edit = (context, message) =>
   begin(context, { message, text: message.body ?? '', replyTo: 0, extras: newExtras() });
 
-/** Moves a waiting text to the draft, so that it cannot leave during its correction. @param {Context} context @param {Pending} waiting */
+/** Moves a waiting text to the empty draft, so that it cannot leave during its correction. @param {Context} context @param {Pending} waiting */
 async function takeBack({ viewer, composition, draft, thread, moveCursor, overlay, t }, { id, fields }) {
   if (!(await viewer.client.cancel(id).catch(() => false))) return overlay.notify(t.mayBeSent);
   /** @type {NewMessage} */
   const { body = '', replyTo = 0, threadOnly } = fields;
-  const typed = draft.read();
   replaceRevision(composition, undefined);
-  if (thread && !typed.text) composition.state.extras.set({ alsoToChat: !threadOnly });
-  draft.write({
-    text: [body, typed.text].filter(Boolean).join('\n'),
-    replyTo: typed.replyTo || (replyTo === thread ? 0 : replyTo),
-  });
+  if (thread) composition.state.extras.set({ alsoToChat: !threadOnly });
+  draft.write({ text: body, replyTo: replyTo === thread ? 0 : replyTo });
   moveCursor(body.length);
 }
 
-/** @param {Context} context @param {Pending} rejected Or a waiting text. */
+/** @param {Context} context */
+function hasDraft({ composition, draft }) {
+  const { text, replyTo } = draft.read();
+  return Boolean(text.trim() || replyTo || composition.state.extras.state.files.length);
+}
+
+/**
+ * A revision is only in memory, so its message stays in the outbox, even if it can leave from there.
+ * @param {Context} context
+ * @param {Pending} rejected Or a waiting text.
+ */
 export async function rewrite(context, rejected) {
-  if (!rejected.error) return takeBack(context, rejected);
+  const isWaiting = !rejected.error;
+  if (isWaiting && !hasDraft(context)) return takeBack(context, rejected);
   const { viewer, thread, overlay, t } = context;
   /** @type {NewMessage} */
   const { body = '', replyTo = 0, threadOnly } = rejected.fields;
@@ -90,7 +98,7 @@ export async function rewrite(context, rejected) {
   const released = new Promise((resolve) => {
     releaseFiles = resolve;
   });
-  begin(context, { rejected, releaseFiles, text: body, replyTo: replyTo === thread ? 0 : replyTo, extras });
+  begin(context, { rejected, isWaiting, releaseFiles, text: body, replyTo: replyTo === thread ? 0 : replyTo, extras });
   const problems = await addFiles(extras, filesOfRejected(viewer.client, rejected, released), t);
   if (problems) overlay.notify(problems);
 }
@@ -157,6 +165,19 @@ async function saveEdit(context, revision, message) {
   }
 }
 
+/** Replaces a waiting text, or edits it if it has left meanwhile. @param {Context} context @param {Revision} revision @param {Pending} waiting */
+async function correctWaiting(context, revision, waiting) {
+  const { viewer, chat, composition, overlay, t } = context;
+  const { client, me } = viewer;
+  const settled = { ...revision, isWaiting: false };
+  if (await client.cancel(waiting.id).catch(() => false)) return sendCorrection(context, settled, waiting);
+  const message = loadedMessages(client, chat.id).find((one) => one.sender === me && one.clientMsgId === waiting.id);
+  const canEdit = message && revision.extras.state.files.length === 0;
+  if (canEdit) return saveEdit(context, { ...settled, rejected: undefined, message }, message);
+  composition.set({ revision: settled });
+  overlay.notify(t.mayBeSent);
+}
+
 /** Returns true if the user may wrongly expect this content to be encrypted. @param {Context} context */
 function mustAsk({ viewer, chat, composition }) {
   if (!allowsPlaintext(viewer.client)) return false; // the client rejects it
@@ -200,8 +221,9 @@ async function submitNow(context) {
     return;
   }
   composition.set({ revision: undefined, revisedMs: performance.now() });
+  const correct = revision.isWaiting ? correctWaiting : sendCorrection;
   if (revision.message) await saveEdit(context, { ...revision, text }, revision.message);
-  else if (revision.rejected) await sendCorrection(context, { ...revision, text }, revision.rejected);
+  else if (revision.rejected) await correct(context, { ...revision, text }, revision.rejected);
 }
 
 /**

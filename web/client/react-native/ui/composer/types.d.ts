@@ -46,6 +46,8 @@ export interface Revision extends Words {
   message?: Message;
   /** It stays in the outbox until its replacement is there. */
   rejected?: Pending;
+  /** `rejected` has no error, and may be sent at any time. */
+  isWaiting?: boolean;
   /** Lets the client delete the files of `rejected`. */
   releaseFiles?: () => void;
   extras: Store<Extras>;
