@@ -28,7 +28,8 @@ export async function startMarketplace({ port, chatUrl, key, tokenSecret, hookSe
     const chat = `order-${orders.size + 1}`;
     const order = { title, priceCents, buyer, seller, status: 'paid' };
     orders.set(chat, order);
-    await parley.call('chat.create', { chat, name: title, members: [buyer, seller], metadata: order });
+    const locks = { chatMetadata: true, leaving: true };
+    await parley.call('chat.create', { chat, name: title, members: [buyer, seller], metadata: order, locks });
     await parley.call('send', {
       chat,
       system: true,

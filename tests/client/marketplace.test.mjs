@@ -117,7 +117,7 @@ test('the moderation webhook rejects a phone number, and requires a signature', 
   assert.equal((await fetch(`${url}/webhook`, { method: 'POST', body: '{}' })).status, 401);
 });
 
-test('users cannot create chats or change their names', async () => {
+test('users cannot create chats, leave an order or change their names', async () => {
   const post = async (to, body, headers) => (await fetch(to, { method: 'POST', body, headers })).json();
   const [{ chatUrl }, token] = await Promise.all(
     ['session', 'token'].map((to) => post(`${url}/api/${to}?user=ann`, '{}')),
@@ -128,6 +128,8 @@ test('users cannot create chats or change their names', async () => {
     'denied',
   );
   assert.equal((await post(`${chatUrl}/v1/profile`, '{"name":"Support"}', headers)).name, 'denied');
+  const leaving = await post(`${chatUrl}/v1/chat.leave`, '{"chat":"order-1","client_msg_id":"2"}', headers);
+  assert.equal(leaving.name, 'denied');
 });
 
 test('the assistant streams the status of a shipped order', async () => {

@@ -117,6 +117,29 @@ test('the customer sees the courier, and the order ends with a closed and then r
   assert.deepEqual(problems, []);
 });
 
+test('an order that was closed or removed can be opened and closed again', async () => {
+  const chat = 'order-3';
+  const write = () => server.call(server.token('bob'), 'send', { client_msg_id: randomUUID(), chat, body: 'Hello' });
+  const notices = async () =>
+    (await call('ann', 'history', { chat, client_msg_id: undefined })).messages.filter(({ system }) => system).length;
+  for (const [isRemoved, expected] of [
+    [false, 1],
+    [false, 2],
+    [true, 1],
+  ]) {
+    if (isRemoved) await app.orders.remove('3');
+    await app.orders.open('3');
+    assert.equal((await write()).status, 200);
+    await app.orders.close('3');
+    await app.orders.close('3');
+    assert.deepEqual([(await write()).frame.name, await notices()], ['denied', expected]);
+  }
+  await app.orders.remove('3');
+  await until('the removal has arrived', () => versionsOf(chat).filter(({ kind }) => kind === 'removed').length === 2);
+  await app.reminders.sendDue(Date.now() + UNREAD_MS);
+  texts.length = 0;
+});
+
 test('only a message that stays unread causes an SMS, and a failed SMS is repeated', async () => {
   const chat = 'order-1';
   const remind = async (nowMs = Date.now() + UNREAD_MS) => {
