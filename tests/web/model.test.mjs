@@ -5,6 +5,7 @@ import { LocalPreviews, PREVIEWS_MAX } from '../../web/app/media/previews.js';
 import { Drafts } from '../../web/app/drafts.js';
 import { daysOf, linesOf } from '../../web/client/view/lines.js';
 import { Model } from '../../web/app/view_model.js';
+import { ReadProgress } from '../../web/client/view/read_progress.js';
 import { Names, sanitizeName } from '../../web/client/view/names.js';
 import { findUsers } from '../../web/client/view/find_users.js';
 import { isQuietHours } from '../../web/app/quiet.js';
@@ -195,6 +196,26 @@ test('a chat opens with its newest page if the first unread message does not loa
   client.history = (chat, where) => (where.around ? new Promise(() => {}) : history(chat, where));
   await model.open('g');
   assert.deepEqual([model.timeline.last, model.isMoving], [1000, false]);
+});
+
+test('the read position advances only while no unread message lies above the screen', () => {
+  /** Returns the position after the messages 61 to 70 have been on screen. */
+  const reached = (messages, counts, progress = new ReadProgress(), isScrolled = false) => {
+    const screen = { messages, atStart: false, after: messages[0].seq < 61 ? 60 : 0, before: 71, isScrolled };
+    progress.look(screen, { readSeq: 10, unread: 90, lastSeq: 100, me: 'ann', isThread: false, ...counts }, true);
+    return progress.seq;
+  };
+  const changed = (from, to, fields) =>
+    texts(51, 100).map((one) => (one.seq >= from && one.seq <= to ? { ...one, ...fields } : one));
+  assert.equal(reached(texts(61, 100)), 0, 'the first unread message is not loaded');
+  assert.equal(reached(texts(51, 100), { readSeq: 59, unread: 41 }), 0);
+  assert.equal(reached(texts(61, 80), { readSeq: 60, unread: 40 }), 70);
+  assert.equal(reached(texts(61, 100), { unread: 40 }), 70, 'an own message has cleared the count');
+  assert.equal(reached(changed(56, 60, { deleted: true }).slice(0, 30), { readSeq: 55, unread: 40 }), 70);
+  assert.equal(reached(changed(60, 60, { sender: 'ann' }).slice(0, 30), { unread: 40 }), 70);
+  assert.equal(reached(changed(60, 60, { sender: 'ann', keepUnread: true })), 0);
+  assert.equal(reached(texts(51, 100), { unread: 0, lastSeq: 10 }), 0, 'the page is ahead of the chat list');
+  assert.equal(reached(texts(51, 100), {}, new ReadProgress(), true), 0, 'the scrolling began past unread messages');
 });
 
 test('a page that failed to load is not mistaken for the end of the chat', async () => {

@@ -184,7 +184,7 @@ test('a chat opens at its first unread message', async () => {
   const line = gia.page.locator('.first-new');
   await until('the unread divider is visible', async () => (await line.count()) === 1 && isInView(line));
   assert.match(await line.evaluate((node) => node.nextElementSibling.textContent), /^line 1\./);
-  assert.equal(await gia.page.locator('.badge', { hasText: '70' }).count(), 1, 'not read yet');
+  await gia.page.locator('.chats .badge', { hasText: /^[456]\d$/ }).waitFor(); // only the first screen is read
   await gia.page.getByRole('button', { name: 'New messages' }).click();
   await bubble(fil.page, 'line 70.').locator('.mark.read').waitFor();
   await gia.page.locator('.badge').waitFor({ state: 'detached' });

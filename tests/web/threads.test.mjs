@@ -70,7 +70,7 @@ test('a reply stays in its thread, unless it is also sent to the chat or is a qu
   await page.click('#panel-close');
 });
 
-test('a thread is read only when the user sees its end', async () => {
+test('a thread stays unread until the user sees its end', async () => {
   const { chat, root } = await room('Release');
   for (const body of numbered('step', 105)) await reply(chat, root, body);
   await see('.thread-link', '105 replies');

@@ -85,7 +85,7 @@ export function buttonCard(model, chat, message) {
     };
     return html`<button type="button" dir="auto" ?disabled=${!isEnabled(model, chat, message)} @click=${click}>${button.label}</button>`;
   };
-  return html`<div class="card-buttons" role="group" aria-label=${t.replyButtons} tabindex="-1">${
+  return html`<div class="card-buttons" role="group" aria-label=${t.replyButtons} aria-live="polite" tabindex="-1">${
     card.outcome ? html`<p dir="auto">${card.outcome}</p>` : card.buttons.map(draw)
   }</div>`;
 }

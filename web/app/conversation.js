@@ -1,4 +1,5 @@
-// The open chat: header, message list, infinite scrolling and sending read receipts.
+// The open chat: header, message list and infinite scrolling.
+import { liveRegion } from './announcements.js';
 import { openSearch } from './threads/open_search.js';
 import { threadBar } from './threads/start.js';
 import { icon } from './icons.js';
@@ -9,11 +10,12 @@ import { nowPlaying } from './media/players.js';
 import { outgoingMessages } from './media/files.js';
 import { actionsOf, isRemoved, openChatMenu } from './menus.js';
 import { messageList } from './message.js';
-import { isWide, openChat, openPanel } from './open.js';
+import { openChat, openPanel } from './open.js';
 import { panel } from './panel.js';
 import { openProfile } from './people.js';
 import { canRead } from '../client/view/roles.js';
-import { isAtEnd, isLaidOut, keepScroll, followLayout, placeChat } from './scroll.js';
+import { markChatRead, noteOpening } from './reading.js';
+import { isLaidOut, keepScroll, followLayout, placeChat } from './scroll.js';
 import { avatarOf, showError, showToast, spinner, withSender } from './text.js';
 import { selectionModule } from './text/streaming.js';
 import { t } from '../client/view/texts.js';
@@ -27,47 +29,6 @@ import { subtitleOf, typingText } from '../client/view/titles.js';
 // The next page of messages is loaded when the user scrolls within this many viewport heights of either end of the
 // list.
 const NEAR_WINDOWS = 1.5;
-
-// ---- read receipts ----
-
-class State {
-  lastReceipt = ''; // chat ID and seq of the last read receipt sent, separated by a space
-  reader = ''; // ID of the open chat once the user has seen its last message; otherwise ''
-}
-
-/** Returns true if the user is looking at the chat, or at the panel that covers it. @param {Model} model */
-export const isInView = (model) =>
-  model.isActive &&
-  document.hasFocus() &&
-  model.isOnScreen &&
-  isLaidOut(model) &&
-  model.dom.byId('frame')?.checkVisibility?.({ checkOpacity: true, checkVisibilityCSS: true }) !== false &&
-  !['viewer', 'settings'].some((id) => model.dom.byId(id)?.hasAttribute('open'));
-
-/** @param {Model} model */
-function markReadIfVisible(model) {
-  const state = model.state(State);
-  const { chat, timeline } = model;
-  if (
-    !chat?.last ||
-    (chat.channel && chat.role === 'none') ||
-    !isInView(model) ||
-    (model.panel !== '' && !isWide(model)) ||
-    !timeline.isLoaded ||
-    model.place !== '' ||
-    !isAtEnd(model)
-  )
-    return;
-  // `isOpened` is true the first time that the user sees the end of this chat after opening it. The chat's "marked as
-  // unread" flag is cleared only at that moment.
-  const isOpened = state.reader !== chat.id;
-  state.reader = chat.id;
-  if (chat.markedUnread && !isOpened) return; // a read receipt would clear the flag
-  const now = `${chat.id} ${chat.last.seq}`;
-  if (chat.last.seq <= chat.readSeq ? !chat.markedUnread : now === state.lastReceipt) return;
-  state.lastReceipt = now;
-  model.client.read(chat.id).catch(() => {});
-}
 
 // ---- header ----
 
@@ -128,6 +89,9 @@ const newerMissing = () => html`<p class="event">${t.newerLater}</p>`;
 /** @param {Model} model */
 const earlierButton = (model) =>
   html`<button class="plain" type="button" @click=${() => model.loadOlder()}>${t.earlierMessages}</button>`;
+/** Opens the chat again, at its first unread message. @param {Model} model */
+const unreadButton = (model) =>
+  html`<button id="first-unread" class="newer" type="button" @click=${() => model.open(model.openId)}>${t.newMessages} ${icon('arrow-up')}</button>`;
 
 /** @param {Model} model @param {Chat} chat */
 function isEmpty(model, { pending, peer }) {
@@ -158,7 +122,7 @@ function onScroll(model) {
   if (!model.openId) return;
   followLayout(model);
   scrolled(model);
-  markReadIfVisible(model);
+  markChatRead(model);
 }
 
 /** @param {Model} model @param {Event} e */
@@ -185,9 +149,9 @@ function conversation(model) {
   }
   return html`<div id="conversation" class="conversation" data-drop=${t.dropHere} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
     ${model.has('header') ? head(model, chat) : nothing}${nowPlaying(model)}<div class="strips">${pinned(model, chat)}${threadBar(model)}</div>
-    <div class="reading"><div id="messages" part="messages" class="messages ${layoutOf(chat)}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded && !chat.pending} @scroll=${() => onScroll(model)}>${model.isMissing ? olderMissing() : nothing}${timeline.isPaused ? earlierButton(model) : nothing}${canRead(model, chat) ? messageList(model, chat) : nothing}${model.isEndMissing ? newerMissing() : nothing}${model.isEmbedded && isEmpty(model, chat) ? html`<slot name="empty"></slot>` : nothing}</div>
+    <div class="reading"><div id="messages" part="messages" class="messages ${layoutOf(chat)}" role="log" aria-live="off" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded && !chat.pending} @scroll=${() => onScroll(model)}>${model.isMissing ? olderMissing() : nothing}${timeline.isPaused ? earlierButton(model) : nothing}${canRead(model, chat) ? messageList(model, chat) : nothing}${model.isEndMissing ? newerMissing() : nothing}${model.isEmbedded && isEmpty(model, chat) ? html`<slot name="empty"></slot>` : nothing}</div>
     ${!timeline.isLoaded && (timeline.isLoading || model.isMoving) ? spinner() : nothing}
-    <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest} ${icon('arrow-down')}</button></div>
+    <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest} ${icon('arrow-down')}</button>${model.endsPastUnread ? unreadButton(model) : nothing}</div>
     ${hasStatusLine(model) ? nothing : typingLine(model, chat)}${chat.pending ? nothing : model.encryption.value?.chatNotices(chat)}
     ${composerBar(model, chat) ?? html`${model.unknownUsers?.unknownPeerWarning(model, chat)}${composer(model, chat)}`}
   </div>`;
@@ -195,7 +159,7 @@ function conversation(model) {
 
 /** Renders the open chat and its side panel. @param {Model} model */
 export const chatView = (model) =>
-  html`<div class="columns ${model.panel ? 'in-panel' : ''}" @click=${(/** @type {Event} */ e) => onAuthorClick(model, e)}>${conversation(model)}${panel(model)}</div>`;
+  html`<div class="columns ${model.panel ? 'in-panel' : ''}" @click=${(/** @type {Event} */ e) => onAuthorClick(model, e)}>${conversation(model)}${panel(model)}${liveRegion()}</div>`;
 
 /**
  * Calls `draw` and preserves the scroll positions and the selection.
@@ -203,10 +167,8 @@ export const chatView = (model) =>
  * @param {Callback} draw
  */
 export function renderKeepingScroll(model, draw) {
-  const state = model.state(State);
   const text = model.dom.byId('text')?.value;
-  // An element may never close its chat, so showing it again, sending and jumping to the end also count as opening it.
-  if (state.reader !== model.openId || !model.isOnScreen || model.place === 'end') state.reader = '';
+  noteOpening(model);
   keepScroll(model, () => {
     const root = model.dom.byId('messages')?.getRootNode();
     const restore = root && selectionModule.value?.saveSelection(root);
@@ -217,5 +179,5 @@ export function renderKeepingScroll(model, draw) {
   if (model.dom.byId('text')?.value !== text) resizeTextarea(model);
   if (!model.chat) return;
   scrolled(model); // Load more messages if the loaded ones do not fill the viewport.
-  markReadIfVisible(model);
+  markChatRead(model);
 }

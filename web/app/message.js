@@ -176,7 +176,7 @@ const bubble = ({
   after,
 }) => html`<div
   class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} id=${seq ? bubbleId(seq, root) : nothing} aria-busy=${isBusy || nothing}>${sender || html`<span class="said" data-author=${author}></span>`}${trust}${origin}${quote}${photos}${text}${poll}${annotations}${extra}${status}${attachments}${below}${link}<div
-  class="meta" title=${date ?? nothing}>${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
+  class="meta" title=${date ?? nothing} aria-live=${seq ? nothing : 'polite'}>${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
 
 /**
  * @param {Model} model

@@ -16,6 +16,7 @@ class State {
   }
 }
 
+export const chatAnchor = (/** @type {Model} */ model) => model.state(State).chat;
 export const threadAnchor = (/** @type {Model} */ model) => model.state(State).thread;
 
 /** Returns false while the list cannot be measured, because it is absent, hidden or collapsed. @param {Model} model */

@@ -35,6 +35,7 @@ export class ScrollAnchor {
   #top = 0; // the last scroll position
   #end = -1; // the largest scroll position, when the list last caught up with it
   #wasHidden = false;
+  #isScrolled = false; // by the user, since takeView() and the app's last move
   #gesture = 0; // the timer that ends the user's gesture
   /** @type {HTMLElement | undefined} */
   #box;
@@ -61,12 +62,32 @@ export class ScrollAnchor {
     return box !== undefined && endOf(box) - box.scrollTop < VISIBLE_PX;
   }
 
+  /**
+   * Returns the seqs of the nearest rows outside the view, and whether the user has scrolled since the last call. A row
+   * is below the view until its end shows.
+   */
+  takeView() {
+    const { box } = this;
+    if (!box) return undefined;
+    const top = box.scrollTop + box.offsetTop;
+    const bottom = this.isAtEnd ? Infinity : top + box.clientHeight;
+    const rows = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('[data-seq]')]).filter(
+      (row) => row.offsetHeight,
+    );
+    const above = rows.findLast((row) => row.offsetTop + row.offsetHeight <= top)?.dataset;
+    const below = rows.find((row) => row.offsetTop + row.offsetHeight > bottom)?.dataset;
+    const isScrolled = this.#isScrolled;
+    this.#isScrolled = false;
+    return { after: Number(above?.seq ?? 0), before: Number(below?.from ?? below?.seq ?? Infinity), isScrolled };
+  }
+
   /** Goes to the end with the next call of restore(), and follows it. */
   pin() {
     clearTimeout(this.#gesture);
     this.#gesture = 0;
     this.#box?.removeAttribute('data-scrolling');
     this.isPinned = true;
+    this.#isScrolled = false;
     this.#end = -1;
   }
 
@@ -102,6 +123,7 @@ export class ScrollAnchor {
       this.#top += moved;
       if (moved && (below > 1 || moved > 1)) {
         this.isPinned = moved > 0 && (this.isPinned || below < NEAR_PX);
+        this.#isScrolled = true;
         box.setAttribute('data-scrolling', ''); // shows the floating date
         this.#hold();
       }

@@ -13,6 +13,7 @@ import { Memo } from './memo.js';
 import { Names } from '../client/view/names.js';
 import { allows } from '../client/view/policies.js';
 import { findPosition, mayBeStale } from '../client/view/read_position.js';
+import { ReadProgress } from '../client/view/read_progress.js';
 import { isTemporary, RepeatedLoad } from '../client/view/retry.js';
 import { storage } from './storage.js';
 import { ownerIn } from './tenant_storages.js';
@@ -32,6 +33,7 @@ import { titleOf } from '../client/view/titles.js';
 const LOADS_MAX = 20; // maximum pages to load to reach the first unread message
 const PRESENCE_STALE_MS = 60000; // presence is treated as unknown after this long offline
 const START_MS = 2000; // how long an opening chat waits for older messages before it tries the newest ones
+const STALLED_MS = 4000; // how much longer it waits for any response, before it shows what the device has
 const RETRY_MS = 5000; // retry delay for a page of history that failed while online
 
 /** @type {WeakMap<Client, Set<Model>>} */
@@ -101,6 +103,7 @@ export class Model {
   seen = Infinity;
   readSeq = 0; // seq of the last read message at the time the chat was opened
   unreadSeq = 0; // the divider's message, if the user has chosen one; it outlasts the chat's mark, which reading clears
+  progress = new ReadProgress();
   #markedSeq = 0; // the open chat's `unreadSeq`, as last seen
   /** @type {string[]} */
   typing = [];
@@ -145,7 +148,10 @@ export class Model {
   /** @type {Callback[]} */
   #views = [];
   #isDue = false;
-  #isOld = false; // a resync has made the loaded messages stale
+  /** @type {Timeline | undefined} The timeline that a resync has made stale. */
+  #outdated;
+  /** @type {Timeline | undefined} The timeline that is being reloaded, and may have gaps until then. */
+  #reloading;
   #hadThreads = false; // `hasThreads` when the messages were last requested
   #askedFor = 0; // seq of the last message that #catchUp() requested
   /** @type {Promise<unknown>} The history request in flight. */
@@ -196,6 +202,17 @@ export class Model {
   /** Says why a part of the app has not loaded. A server that responds has probably been upgraded, and lacks the file. */
   get loadProblem() {
     return this.client.connection.state === 'online' ? t.notLoaded : t.problems.offline;
+  }
+  /** True if the loaded messages have no gaps, and the list is not about to move. */
+  get isSettled() {
+    const { timeline } = this;
+    return (
+      timeline.isLoaded && !this.isMoving && this.place === '' && ![this.#outdated, this.#reloading].includes(timeline)
+    );
+  }
+  /** True if the list is at its end, with unread messages above that the user has not seen. */
+  get endsPastUnread() {
+    return this.isFollowed && this.progress.hasSkipped && Boolean(this.chat?.unread);
   }
   /** Returns a loaded message of the open chat or of its open thread. */
   find(/** @type {number} */ seq) {
@@ -352,13 +369,13 @@ export class Model {
       this.isListed ||= live;
       this.#lostMs = state === 'online' ? 0 : this.#lostMs || Date.now();
       this.wasOffline = state === 'offline' || (this.wasOffline && state !== 'online');
-      if (live && (this.isMissing || this.isEndMissing)) this.#reload();
+      if (live && (this.isMissing || this.isEndMissing)) this.#loadMissing();
       this.changed();
     });
     this.listen('chats', (chats) => {
       for (const chat of chats) this.#learnChat(chat);
       this.#followMark();
-      if (this.#isOld && chats.some(({ id }) => id === this.openId)) this.#reload();
+      if (this.#outdated === this.timeline && chats.some(({ id }) => id === this.openId)) this.#reload();
       this.changed();
       // #catchUp() loads the chat's last message if it is missing. Defer that check, because a `message` event may be
       // about to deliver the message.
@@ -375,7 +392,8 @@ export class Model {
       this.isListed = true;
       this.members.clear();
       this.pins.clear();
-      this.#isOld = true; // The loaded messages count as stale until the new chat list arrives.
+      this.progress = new ReadProgress(); // a restore from backup can reuse seqs
+      this.#outdated = this.timeline; // The loaded messages count as stale until the new chat list arrives.
     });
     this.listen('gap', ({ chat }) => {
       for (const key of this.pins.keys()) if (key.startsWith(`${chat} `)) this.pins.delete(key);
@@ -522,6 +540,7 @@ export class Model {
   async #begin(at = 0) {
     const { chat, unreadSeq } = this;
     this.timeline = new Timeline(this.isCollapsed);
+    this.progress = new ReadProgress();
     this.isMissing = this.isEndMissing = this.isMoving = false;
     // If the server cannot serve this chat right now, load nothing. #catchUp() loads the messages once the chat is
     // available again.
@@ -557,22 +576,28 @@ export class Model {
     const { around, ...position } = await finding;
     this.#sought.delete(timeline);
     if (timeline !== this.timeline) return 0;
+    this.#outdated = undefined; // nothing has loaded yet
     if (this.seen < Infinity) Object.assign(this, position);
     return around;
   }
 
   /**
-   * Old messages may be in a cold store that is down. If they are late and the newest page overtakes them, shows that
-   * page instead. On a connection that is merely slow, the responses keep their order.
+   * Shows the newest page instead if the device is offline, or if the old messages are late because their cold store is
+   * down. A request for the newest message then overtakes them. On a connection that is merely slow, the responses keep
+   * their order.
    * @param {number} around
    */
   async #loadAroundOrNewest(around) {
     const { timeline, openId, client } = this;
     const loading = this.#load({ around, limit: 4 * PAGE });
-    const isWaiting = () => timeline === this.timeline && timeline.isLoading && !timeline.isLoaded;
-    await Promise.race([loading, new Promise((done) => setTimeout(done, START_MS))]);
-    if (isWaiting()) await Promise.race([loading, client.history(openId, { limit: PAGE }).catch(() => loading)]);
-    if (!isWaiting()) return;
+    const isLacking = () => timeline === this.timeline && !timeline.isLoaded && this.showsMessages;
+    const delay = (/** @type {number} */ ms) => new Promise((done) => setTimeout(done, ms));
+    await Promise.race([loading, delay(START_MS)]);
+    if (isLacking() && timeline.isLoading) {
+      const probe = fullHistory(client, openId, { limit: 1, messagesOnly: true }); // always asks the server
+      await Promise.race([loading, probe.catch(() => loading), delay(STALLED_MS)]);
+    }
+    if (!isLacking()) return;
     this.timeline = new Timeline(this.isCollapsed);
     await this.#load({});
   }
@@ -633,16 +658,26 @@ export class Model {
     if (isShort && this.client.connection.live)
       this.after(RETRY_MS, () => (this.isMissing || this.isEndMissing) && this.#reload());
   }
+  // A chat that has opened without its first unread message goes there now, unless the user has scrolled.
+  #loadMissing() {
+    const isEmpty = this.timeline.lines.length === 0;
+    if (this.endsPastUnread || (isEmpty && this.chat?.unread)) this.open(this.openId);
+    else this.#reload();
+  }
   // Reloads the timeline, which may have gaps, around the current scroll position.
   async #reload() {
     const { timeline } = this;
     if (this.#sought.has(timeline)) return; // its first load is still to come
     await this.#loading;
     if (!this.openId || timeline !== this.timeline) return;
-    this.isMissing = this.isEndMissing = this.#isOld = false;
+    this.isMissing = this.isEndMissing = false;
+    this.#outdated = undefined;
     if (this.chat?.kind === 'group' && !this.members.has(this.openId)) this.loadMembers();
     const at = this.isFollowed ? 0 : this.inView().seq;
+    this.#reloading = timeline;
     await this.#load(at ? { around: at, limit: 4 * PAGE } : {});
+    if (this.#reloading === timeline) this.#reloading = undefined;
+    this.changed();
   }
 
   async loadOlder() {
@@ -664,11 +699,14 @@ export class Model {
     this.#load(last ? { after: last } : {});
   }
 
+  /** Jumps to the newest message for the user, which makes the chat read. */
   async goToEnd() {
     const { timeline } = this;
     this.isMoving = true;
-    if (!timeline.atEnd) await this.#load({});
+    if (!timeline.atEnd && timeline.isLoaded && timeline.isLoading) await this.#loading;
+    if (!timeline.atEnd && timeline === this.timeline) await this.#load({});
     if (timeline !== this.timeline) return;
+    if (timeline.atEnd) this.progress.pass(timeline.last);
     this.isMoving = false;
     this.place = 'end';
     this.changed();

@@ -147,7 +147,11 @@ export class ParleyElement extends Base {
     // A property that the page set before the element was defined hides the accessor.
     for (const [name, value] of Object.entries(this))
       if (name in Object.getPrototypeOf(this) && Reflect.deleteProperty(this, name)) Reflect.set(this, name, value);
-    if (this.#model?.isFollowed && this.#model.openId) this.#model.goToEnd(); // moving an element resets its scrolling
+    // Moving an element resets its scrolling.
+    if (this.#model?.isFollowed && this.#model.openId && !this.#model.isMoving) {
+      this.#model.place ||= 'end';
+      this.#model.changed();
+    }
     this.#logIn();
   }
   disconnectedCallback() {

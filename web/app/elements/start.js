@@ -1,4 +1,5 @@
 // Starts the listeners and timers behind the views. They all end when the model closes.
+import { startAnnouncements } from '../announcements.js';
 import { startAvatars } from '../avatars.js';
 import { startSubscribers } from '../channels/subscribers.js';
 import { startUnread } from '../channels/unread.js';
@@ -44,6 +45,7 @@ export function startViews(model) {
   startThreads(model);
   startSubscribers(model);
   startUnread(model);
+  startAnnouncements(model);
   startActivity(model);
   addEventListener('resize', () => resizeTextarea(model), { signal });
   model.onClose(onTextsChange(() => model.redraw()));

@@ -68,8 +68,7 @@ function vote(model, message, poll, index) {
 function optionButton({ text, count, share, mine, canToggle }, isSingle, hasVotes, toggle) {
   const label = text.length > SHOWN_MAX ? `${truncate(text, SHOWN_MAX)}…` : text;
   const percent = isSingle ? [share.toLocaleString(locale, { style: 'percent' })] : [];
-  // The message list is a live region, which would announce every vote.
-  return html`<button type="button" role="checkbox" aria-checked=${mine} aria-disabled=${!toggle || !canToggle} aria-label=${hasVotes ? [label, t.votes(count), ...percent].join(', ') : label} aria-live="off" @click=${toggle}>
+  return html`<button type="button" role="checkbox" aria-checked=${mine} aria-disabled=${!toggle || !canToggle} aria-label=${hasVotes ? [label, t.votes(count), ...percent].join(', ') : label} @click=${toggle}>
     <span class="poll-mark">${mine ? icon('check') : nothing}</span><bdi dir="auto">${label}</bdi>
     <span class="poll-count">${count > 0 ? [count.toLocaleString(locale), ...percent].join(' · ') : ''}</span>${hasVotes ? html`<span class="poll-bar" .style=${`--share: ${share}`}></span>` : nothing}</button>`;
 }
@@ -96,6 +95,6 @@ export function pollParts(model, content, message) {
   const deadline = hasDate && !poll.hasEnded ? ` · ${t.pollEnds(formatDeadline(untilMs))}` : '';
   const view = html`<div class="poll" part="poll" role="group" aria-label=${truncate(question, SHOWN_MAX)} ?data-multiple=${choices > 1}>
     <p>${poll.hasEnded ? t.poll.ended : instruction}</p>${buttons}
-    <p aria-live="off">${hasVotes ? t.votes(votes) : t.poll.votesUnavailable}${deadline}</p>${content.encrypted ? html`<p>${t.poll.serverSees}</p>` : nothing}</div>`;
+    <p>${hasVotes ? t.votes(votes) : t.poll.votesUnavailable}${deadline}</p>${content.encrypted ? html`<p>${t.poll.serverSees}</p>` : nothing}</div>`;
   return { question, view };
 }

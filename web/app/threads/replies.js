@@ -1,4 +1,5 @@
-// Loads the open thread into `model.thread`, keeps it current, and marks it as read. Does not use the DOM.
+// Loads the open thread into `model.thread`, keeps it current, and tracks how far it is read. Does not use the DOM.
+import { ReadProgress } from '../../client/view/read_progress.js';
 import { PAGE, Timeline } from '../timeline.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
@@ -24,6 +25,7 @@ export class Replies {
   inView = () => 0;
   #newest = 0; // the seq of the newest reply that is known to exist
   #checked = 0; // the server has sent all replies up to this seq that still exist
+  #progress = new ReadProgress();
   #marked = 0; // the seq of the last read request
   #isStale = false; // the loaded replies must be replaced, once the running request has ended
   #isCached = false; // the last page came from the device
@@ -41,7 +43,10 @@ export class Replies {
     model.listen('changed', (message) => void (this.#has(message) && model.thread.change(message)));
     model.listen('connection', ({ live }) => void (live && this.#isUnconfirmed && this.#outdate()));
     model.listen('gap', ({ chat }) => void (chat === this.chat && this.#outdate()));
-    model.listen('reset', () => this.#outdate());
+    model.listen('reset', () => {
+      this.#progress = new ReadProgress();
+      this.#outdate();
+    });
   }
 
   /** The user's counts in the thread, if the user follows it. */
@@ -50,6 +55,10 @@ export class Replies {
   }
   get isBusy() {
     return this.#isMoving || this.#model.thread.isLoading;
+  }
+  /** True if the loaded replies have no gaps, and the list is not about to move. */
+  get isSettled() {
+    return !(this.isBusy || this.isMissing || this.#isStale || this.place || this.wanted === 'latest');
   }
   get #isUnconfirmed() {
     return this.#isCached || this.isMissing;
@@ -79,6 +88,7 @@ export class Replies {
     if (isOther) {
       Object.assign(this, { chat, root, place: '', wanted: '', isMissing: false });
       this.readSeq = Infinity;
+      this.#progress = new ReadProgress();
       this.#newest = this.#checked = this.#marked = 0;
       this.#isMoving = this.#isCached = false;
       this.#isStale = root > 0;
@@ -119,8 +129,9 @@ export class Replies {
     return Boolean(unread) && lastSeq > Math.max(seq, this.#checked);
   }
 
-  /** Shows the newest replies, without the unread divider. */
+  /** Shows the newest replies, without the unread divider, which makes the thread read. */
   goToEnd() {
+    this.#progress.pass(this.item?.lastSeq);
     this.readSeq = Infinity;
     if (!this.#model.thread.atEnd) this.wanted = 'latest';
   }
@@ -197,13 +208,23 @@ export class Replies {
     if (!this.#isCached && (isNewest || (after && !hasMore))) this.#checked = lastSeq;
   }
 
-  /** Call it while the user sees the end of the list. */
-  markRead() {
-    const { thread, client } = this.#model;
-    const isComplete = thread.atEnd && !(this.isBusy || this.isMissing || this.#isStale || this.place);
-    const { unread, lastSeq = 0 } = this.item ?? {};
-    if (!isComplete || !unread || lastSeq === this.#marked || this.#isUnseenAfter(thread.last)) return;
-    this.#marked = lastSeq;
-    client.readThread(this.chat, this.root, lastSeq).catch(() => {});
+  /**
+   * Records what is on screen. Returns the seq of a new read mark, or 0.
+   * @param {{after: number, before: number, isScrolled: boolean}} view
+   * @param {boolean} isWatched
+   */
+  look(view, isWatched) {
+    const { thread, me } = this.#model;
+    const { item } = this;
+    if (!item) return 0;
+    const progress = this.#progress;
+    const messages = thread.lines.filter(({ seq }) => seq !== this.root);
+    progress.look({ ...view, messages, atStart: thread.atStart }, { ...item, me, isThread: true }, isWatched);
+    const isDone =
+      thread.atEnd && view.before === Infinity && !progress.hasSkipped && !this.#isUnseenAfter(thread.last);
+    const seq = isDone ? item.lastSeq : Math.min(progress.seq, item.lastSeq);
+    if (!isWatched || !item.unread || seq <= this.#marked) return 0;
+    this.#marked = seq;
+    return seq;
   }
 }

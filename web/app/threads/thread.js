@@ -1,5 +1,4 @@
 // The thread panel: a root and all replies to it. This is the entry point of the code for threads that loads on demand.
-import { isInView } from '../conversation.js';
 import { addStyles } from '../elements/styles.js';
 import { isSameDay } from '../../client/view/format.js';
 import { hasVanished, isReadBySending, linesOf } from '../../client/view/lines.js';
@@ -7,6 +6,7 @@ import { html, nothing } from '../lit.js';
 import { outgoingMessages } from '../media/files.js';
 import { messageRows } from '../message.js';
 import { isWide } from '../open.js';
+import { isWatched, markSoon } from '../reading.js';
 import { followLayout, highlightRow, rowOf, scrollToRow, threadAnchor } from '../scroll.js';
 import { showError, showToast } from '../text.js';
 import { t } from '../../client/view/texts.js';
@@ -73,7 +73,16 @@ function scrollToPlace(model) {
 
 /** @param {Model} model */
 function markReadIfVisible(model) {
-  if (isInView(model) && threadAnchor(model).isAtEnd) repliesOf(model).markRead();
+  const replies = repliesOf(model);
+  const view = replies.isSettled && threadAnchor(model).takeView();
+  const seq = view && replies.look(view, isWatched(model));
+  if (!seq) return;
+  const { client } = model;
+  const { chat, root } = replies;
+  const send = () =>
+    seq > (client.thread(chat, root)?.readSeq ?? seq) && client.readThread(chat, root, seq).catch(() => {});
+  if (view.before === Infinity) send();
+  else markSoon(model, `${chat} ${root}`, send);
 }
 
 /** @param {Model} model */
@@ -158,7 +167,7 @@ export function threadPanel(model, chat) {
   /** @type {(page: 'earlier' | 'later' | 'latest', label: string) => unknown} */
   const button = (page, label) =>
     html`<button id="thread-${page}" class="plain wide" type="button" @click=${() => showMore(model, page)}>${label}</button>`;
-  return html`<div class="thread" data-drop=${t.dropHere}><div id="thread-messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0"
+  return html`<div class="thread" data-drop=${t.dropHere}><div id="thread-messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" aria-live="off" tabindex="0"
     aria-label=${t.replies} aria-busy=${replies.isBusy} @scroll=${() => onScroll(model)} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
     ${root ? rootRows(model, chat, root) : nothing}${isGone ? html`<p class="event">${t.rootGone}</p>` : nothing}
     ${atStart ? nothing : button('earlier', t.earlierReplies)}
