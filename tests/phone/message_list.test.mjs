@@ -1,6 +1,7 @@
 // Tests the rules of the message list: its order, its position, what it renders and what it marks as read.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { startStream } from '../client/lib/stream.mjs';
 import { button, caughtUp, chatOn, INPUT, MESSAGE, message, PNG, setUp } from './lib/conversations.mjs';
 import { loginOf } from './lib/options.mjs';
 
@@ -275,6 +276,60 @@ test('a chat opens at its first unread message, and marks only what the user see
   await show(phone, { isFocused: true }, message('Note 201'));
   assert.ok(phone.find('New messages'));
   assert.ok((await readSeq()) < missed[230]);
+});
+
+test('a list that opens past unread messages leaves them unread, and leads back to them', async (t) => {
+  const { phone, chat, seqs } = await groupWith(t, 'kim', 120, { isRead: false });
+  const readSeq = async () => {
+    await phone.advance(1000);
+    await phone.settle();
+    return (await chatOn(phone, chat)).readSeq;
+  };
+  async function assertReadsFirstScreen(first) {
+    await phone.see('New messages');
+    await phone.until('something is read', async () => (await readSeq()) >= seqs[first]);
+    assert.ok(numbersOn(phone).includes(first) && (await readSeq()) <= seqs[numbersOn(phone).at(-1)]);
+  }
+
+  // Offline, the device has only the newest messages.
+  await phone.run(({ client }, id) => client.history(id, { limit: 20 }), chat);
+  await phone.setOnline(false);
+  await phone.until('the client is offline', () => phone.run(({ client }) => !client.connection.live));
+  await show(phone, { chat }, MESSAGE);
+  await phone.scroll(10000);
+  assert.equal(await readSeq(), 0);
+  await phone.setOnline(true);
+  await assertReadsFirstScreen(1);
+
+  // The user leaves at once after scrolling.
+  await phone.scroll(600);
+  await phone.settle();
+  const lastShown = numbersOn(phone).at(-1);
+  await show(phone, { around: seqs[120] }, message('Note 120'));
+  const reached = await readSeq();
+  assert.ok(reached >= seqs[lastShown - 1] && reached <= seqs[lastShown]);
+  await phone.tap(button(/^New messages, \d+ unread/));
+  await assertReadsFirstScreen(reached - seqs[1] + 2);
+  await phone.tap(LATEST);
+  await phone.until('everything is read', async () => (await readSeq()) === seqs[120]);
+  assert.deepEqual(
+    phone.announcements.filter((text) => text.includes('Note')),
+    [],
+  );
+});
+
+test('a stream that began before the chat opened is announced once, at its end', async (t) => {
+  const { phone, chat } = await groupWith(t, 'lea', 2);
+  const pieces = startStream(world.bob, { chat });
+  pieces.write('Once');
+  await phone.until('the stream is open', async () => (await chatOn(phone, chat)).last.stream);
+  await show(phone, { chat }, message('Once'));
+  pieces.end(' upon');
+  await pieces.result;
+  await world.bob.react(chat, world.bob.chat(chat).last.seq, '👍');
+  await world.bob.send({ chat, body: 'Done' });
+  await phone.see(message('Done'));
+  assert.deepEqual(phone.announcements, ['bob: Once upon', 'bob: Done']);
 });
 
 test('a quote leads to its message, loaded or not, and `around` opens there', async (t) => {

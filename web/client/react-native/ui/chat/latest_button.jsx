@@ -5,20 +5,32 @@ import { IconButton } from '../base/button.jsx';
 import { TARGET } from '../base/metrics.js';
 import { useTexts, useTheme } from '../contexts.js';
 
-/** Floats above the list, and leads to the newest message. @param {{unread: number, onPress: () => void}} props */
-export function LatestButton({ unread, onPress }) {
+/** @typedef {{unread: number, onPress: () => void}} Props */
+
+/** Floats above the list. @param {Props & {icon: 'down' | 'up', name: string}} props */
+function JumpButton({ icon, name, unread, onPress }) {
   const t = useTexts();
   const { bubble, border } = useTheme();
   return (
     <IconButton
-      icon="down"
-      label={unread > 0 ? `${t.latest}, ${t.unread(unread)}` : t.latest}
+      icon={icon}
+      label={unread > 0 ? `${name}, ${t.unread(unread)}` : name}
       onPress={() => onPress()}
       style={[styles.button, { backgroundColor: bubble, borderColor: border }]}
     >
       {unread > 0 && <Badge value={badgeText({ unread })} style={styles.badge} />}
     </IconButton>
   );
+}
+
+/** Leads to the newest message. @param {Props} props */
+export function LatestButton(props) {
+  return <JumpButton icon="down" name={useTexts().latest} {...props} />;
+}
+
+/** Leads back to the first unread message. @param {Props} props */
+export function UnreadButton(props) {
+  return <JumpButton icon="up" name={useTexts().newMessages} {...props} />;
 }
 
 const styles = StyleSheet.create({

@@ -3,6 +3,7 @@ import { useMemo, useState } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { canReact } from '../../../view/actions.js';
 import { hasTranslations } from '../../../view/translations.js';
+import { ReadProgress } from '../../../view/read_progress.js';
 import { Backdrop } from '../base/backdrop.jsx';
 import { common } from '../base/metrics.js';
 import { Frame } from '../base/screen.jsx';
@@ -15,13 +16,21 @@ import { useSilenceWhenHidden } from '../voice/silence.js';
 import { useUnansweredClicks } from './clicks.js';
 import { useHistory } from './history.js';
 import { useJumps } from './jumps.js';
-import { LatestButton } from './latest_button.jsx';
+import { LatestButton, UnreadButton } from './latest_button.jsx';
 import { ListContext } from './list_context.js';
 import { useListActions } from './message_menu.js';
 import { NoMessages } from './no_messages.jsx';
 import { useEdges, usePaging, useTrimming } from './paging.js';
 import { keyOfTarget, usePlace } from './place.js';
-import { seenSeqOf, useArrivals, useIsWatched, useReadMark, useRejections, useReturn } from './reading.js';
+import {
+  useArrivals,
+  useIsWatched,
+  useProgress,
+  useReadMark,
+  useReconnect,
+  useRejections,
+  useReturn,
+} from './reading.js';
 import { messageIn, useRows } from './rows.js';
 import { Scroller } from './scroller.jsx';
 import { useSteadyMessages } from './streams.js';
@@ -75,9 +84,9 @@ function useListContext(surroundings, streams, messages) {
 /**
  * One contiguous range of messages.
  * @param {{list: MessageListProps, chat?: Chat, place: import('./types.js').Place,
- *   moveTo: import('./types.js').MoveTo}} props
+ *   moveTo: import('./types.js').MoveTo, progress: ReadProgress}} props
  */
-function Timeline({ list, chat, place, moveTo }) {
+function Timeline({ list, chat, place, moveTo, progress }) {
   const history = useHistory({ target: list.chat, chat, thread: list.thread }, place);
   const thread = history.thread ?? list.thread;
   const { messages, streams } = useSteadyMessages(history.messages);
@@ -101,15 +110,28 @@ function Timeline({ list, chat, place, moveTo }) {
     isShown: visible !== undefined,
     openers,
   });
-  const signals = useSignals(list, { jump, sent: jumpToEnd });
+  const where = { chat, thread };
+  const isWatched = useIsWatched(list.isFocused ?? true);
+  const view = { history, rows, visible, isAtEnd, isJumping: highlighted > 0 };
+  const { seq, hasUnreadAbove, onDrag, passAll } = useProgress(progress, where, view, isWatched);
+  function skipToEnd() {
+    passAll();
+    jumpToEnd();
+  }
+  const signals = useSignals(list, { jump, sent: skipToEnd });
   const context = useListContext({ chat, thread, signals, openers, jump }, streams, messages);
   const shown = useMemo(() => decorate(rows, edges, highlighted), [rows, edges, highlighted]);
 
-  const isWatched = useIsWatched(list.isFocused ?? true);
-  useReadMark({ chat, thread }, isWatched ? seenSeqOf(history, rows, visible) : 0);
+  useReadMark(where, seq);
   const unread = (thread ? history.followed : chat)?.unread ?? 0;
-  useReturn(isWatched, unread, () => isAtEnd && !history.hasNewer && !highlighted && moveTo('unread'));
-  useArrivals({ chat, thread }, isWatched);
+  const showsEnd = isAtEnd && !history.hasNewer;
+  const goToUnread = () => moveTo('unread');
+  useReturn(isWatched, unread, () => showsEnd && !highlighted && goToUnread());
+  useReconnect(
+    hasUnreadAbove && place.target === 'unread' && messages[0]?.seq > (place.around ?? Infinity),
+    goToUnread,
+  );
+  useArrivals(where, messages, isWatched);
   useRejections(chat?.id, isWatched);
 
   // The list takes its first position from its first rows, so unsent messages alone must not mount it too early.
@@ -124,8 +146,10 @@ function Timeline({ list, chat, place, moveTo }) {
         hasNewer={history.hasNewer}
         onVisible={setVisibleKeys}
         onAtEnd={setIsAtEnd}
+        onDrag={onDrag}
       />
-      {(history.hasNewer || !isAtEnd) && <LatestButton unread={unread} onPress={jumpToEnd} />}
+      {!showsEnd && <LatestButton unread={unread} onPress={skipToEnd} />}
+      {showsEnd && hasUnreadAbove && <UnreadButton unread={unread} onPress={goToUnread} />}
     </ListContext.Provider>
   );
 }
@@ -135,10 +159,11 @@ function Conversation(props) {
   const { Status } = useParts();
   const chat = useChatOf(props.chat);
   const [place, moveTo] = usePlace(chat, props);
+  const [progress] = useState(() => new ReadProgress());
   useSilenceWhenHidden(props);
   return (
     <>
-      <Timeline key={place.key} list={props} chat={chat} place={place} moveTo={moveTo} />
+      <Timeline key={place.key} list={props} chat={chat} place={place} moveTo={moveTo} progress={progress} />
       {chat && <WithheldEdit chat={chat.id} />}
       <View style={styles.status}>
         <Status />

@@ -1,11 +1,12 @@
 // What happens only while the user is looking at the list: read marks, announcements and reports of rejected changes.
-import { useEffect, useRef, useState, useSyncExternalStore } from 'react';
+import { useCallback, useEffect, useRef, useState, useSyncExternalStore } from 'react';
 import { AccessibilityInfo, AppState } from 'react-native';
 import { loadedMessages } from '../../../react/conversation.js';
 import { directoryOf } from '../../../react/directory.js';
 import { useClient, useConnection } from '../../../react/index.js';
-import { isFromBlocked } from '../../../view/blocked.js';
-import { authorLabel, describe, errorMessage } from '../../../view/format.js';
+import { Arrivals, arrivalText } from '../../../view/arrivals.js';
+import { errorMessage } from '../../../view/format.js';
+import { isCatchingUp } from '../../../view/read_progress.js';
 import { useTexts } from '../contexts.js';
 import { isWithheld } from '../encryption/conversion.js';
 import { useIsCovered, useOverlay } from '../overlay/contexts.js';
@@ -36,22 +37,65 @@ export function useIsWatched(isFocused) {
   return !useIsCovered() && isFocused && isActive;
 }
 
+/** Returns the seqs of the nearest rows outside the screen. @param {Row[]} rows @param {Range | undefined} visible */
+function boundsOf(rows, visible) {
+  const above = rows.slice(0, visible?.first ?? 0).findLast(messageIn);
+  const below = rows.slice((visible?.last ?? -1) + 1).find(messageIn);
+  const before = below?.type === 'run' ? below.from : below && messageIn(below)?.seq;
+  return { after: (above && messageIn(above)?.seq) ?? 0, before: before ?? Infinity };
+}
+
 /**
- * Returns the seq up to which the user can see the messages, or 0. It includes those without a row that follow.
- * @param {History} history
- * @param {Row[]} rows
- * @param {Range | undefined} visible
+ * Reports the visible rows to `progress`, and returns its state and the list's handlers.
+ * @param {import('../../../view/read_progress.js').ReadProgress} progress
+ * @param {{chat?: Chat, thread?: number}} where
+ * @param {{history: History, rows: Row[], visible?: Range, isAtEnd: boolean, isJumping: boolean}} list
+ * @param {boolean} isWatched
  */
-export function seenSeqOf({ messages }, rows, visible) {
-  if (!visible && rows.some(isEntry)) return 0;
-  const next = rows.slice((visible?.last ?? -1) + 1).find(messageIn);
-  const nextSeq = (next && messageIn(next)?.seq) ?? Infinity;
-  return messages.findLast(({ seq }) => seq < nextSeq)?.seq ?? 0;
+export function useProgress(progress, { chat, thread }, { history, rows, visible, isAtEnd, isJumping }, isWatched) {
+  const me = useClient().user;
+  const connection = useConnection();
+  const { messages, hasMore, hasNewer, loading, isOpening, followed } = history;
+  const { readSeq = 0, unread = 0 } = (thread ? followed : chat) ?? {};
+  const lastSeq = (thread ? followed?.lastSeq : chat?.last?.seq) ?? 0;
+  // A reload may be about to fill a gap before the newest messages, and the device may have only some replies.
+  const mayHaveGaps = (loading && isAtEnd && !hasNewer) || Boolean(thread && hasMore && !connection.live);
+  const isSettled = !isOpening && !mayHaveGaps && (visible !== undefined || !rows.some(isEntry));
+  const isSeen = isWatched && !isCatchingUp(connection);
+
+  // After a drag, all movement is the user's, until the list jumps or has a new message to follow.
+  const draggedAt = useRef(-1);
+  const latestSeq = useLatest(lastSeq);
+  const onDrag = useCallback(() => {
+    draggedAt.current = latestSeq.current;
+  }, [latestSeq]);
+
+  const [seq, setSeq] = useState(progress.seq);
+  const [hasSkipped, setHasSkipped] = useState(false);
+  useEffect(() => {
+    if (isJumping || !isSeen) draggedAt.current = -1;
+    if (!isSettled) return;
+    const screen = {
+      ...boundsOf(rows, visible),
+      messages,
+      atStart: !hasMore,
+      isScrolled: draggedAt.current === lastSeq,
+    };
+    progress.look(screen, { readSeq, unread, lastSeq, me, isThread: Boolean(thread) }, isSeen);
+    setSeq(progress.seq);
+    setHasSkipped(progress.hasSkipped);
+  }, [progress, rows, visible, messages, hasMore, readSeq, unread, lastSeq, me, thread, isSettled, isSeen, isJumping]);
+
+  function passAll() {
+    progress.pass(lastSeq);
+    setSeq(progress.seq);
+  }
+  return { seq, hasUnreadAbove: hasSkipped && unread > 0, onDrag, passAll };
 }
 
 /**
  * @param {{chat?: Chat, thread?: number}} where
- * @param {number} seq 0 while the user is not looking.
+ * @param {number} seq How far the user has read.
  */
 export function useReadMark({ chat, thread }, seq) {
   const client = useClient();
@@ -62,10 +106,7 @@ export function useReadMark({ chat, thread }, seq) {
   const [wasMarked, setWasMarked] = useState(/** @type {boolean | undefined} */ (undefined));
   if (chat && wasMarked === undefined) setWasMarked(!thread && chat.markedUnread);
   const [sentSeq, setSentSeq] = useState(0);
-  const { state, live } = useConnection();
-  const isCatchingUp = state === 'online' && !live; // missed messages are rushing past
-  const isDue =
-    !isCatchingUp && seq > sentSeq && readSeq !== undefined && (seq > readSeq || (wasMarked && sentSeq === 0));
+  const isDue = seq > sentSeq && readSeq !== undefined && (seq > readSeq || (wasMarked && sentSeq === 0));
 
   const send = useLatest(() => {
     if (!chat || !isDue) return;
@@ -80,11 +121,12 @@ export function useReadMark({ chat, thread }, seq) {
     const timer = setInterval(() => send.current(), READ_INTERVAL_MS);
     return () => clearInterval(timer);
   }, [isDue, send]);
+  useEffect(() => () => send.current(), [send]); // the user may leave within the interval
 }
 
 /**
- * A list at the end follows new messages even while the user is away or the client catches up, and would then mark them
- * all as read. This calls `onMissed` if several have arrived by the time that the user is back.
+ * A list at the end follows new messages even while the user is away or the client catches up, and then lies past
+ * unread ones. This calls `onMissed` if several have arrived by the time that the user is back.
  * @param {boolean} isWatched
  * @param {number} unread
  * @param {() => unknown} onMissed
@@ -101,36 +143,39 @@ export function useReturn(isWatched, unread, onMissed) {
 }
 
 /**
- * Has a screen reader speak the messages that arrive. It speaks a streamed one when that is complete.
+ * Offline, a list that lacks its first unread message shows the newest ones. This calls `onRetry` when the network returns.
+ * @param {boolean} isFallback
+ * @param {() => unknown} onRetry
+ */
+export function useReconnect(isFallback, onRetry) {
+  const { live } = useConnection();
+  const latest = useLatest({ isFallback, onRetry });
+  useEffect(() => {
+    if (live && latest.current.isFallback) latest.current.onRetry();
+  }, [live, latest]);
+}
+
+/**
+ * Has a screen reader speak the messages that arrive.
  * @param {{chat?: Chat, thread?: number}} where
+ * @param {Message[]} messages The loaded ones.
  * @param {boolean} isWatched
  */
-export function useArrivals({ chat, thread }, isWatched) {
+export function useArrivals({ chat, thread }, messages, isWatched) {
   const client = useClient();
   const id = chat?.id;
+  const arrivals = useRef(/** @type {Arrivals | undefined} */ (undefined));
   useEffect(() => {
-    if (!isWatched) return;
-    const streams = new Set();
-    /** @param {Message} message */
-    const announce = (message) => {
+    if (!id || !isWatched) return;
+    const started = new Arrivals(client, id, (message) => {
       const isHere = thread ? message.thread === thread : !(message.threadOnly && client.threadsEnabled);
-      const isNews = message.kind === 'text' && message.sender !== client.user && !message.deleted && !message.silent;
-      if (message.chat !== id || !isHere || !isNews || !client.connection.live || isFromBlocked({ client }, message))
-        return;
-      if (message.stream === 'open') return void streams.add(message.seq);
-      streams.delete(message.seq);
-      const names = directoryOf(client).snapshot();
-      const text = describe(message, names, client.user);
-      AccessibilityInfo.announceForAccessibility(`${authorLabel(names, client.user, message)}: ${text}`);
-    };
-    const removers = [
-      client.on('message', announce),
-      client.on('changed', (message) => streams.has(message.seq) && announce(message)),
-    ];
-    return () => {
-      for (const remove of removers) remove();
-    };
+      if (!isHere || message.silent) return;
+      AccessibilityInfo.announceForAccessibility(arrivalText(message, directoryOf(client).snapshot(), client.user));
+    });
+    arrivals.current = started;
+    return () => started.stop();
   }, [client, id, thread, isWatched]);
+  useEffect(() => arrivals.current?.findStreams(messages));
 }
 
 /**

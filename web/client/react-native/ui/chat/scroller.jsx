@@ -99,8 +99,9 @@ function useAnchoring(listRef) {
  * @param {boolean} props.hasNewer
  * @param {(keys: string[]) => void} props.onVisible Reports the visible messages, once the list is in position.
  * @param {(isAtEnd: boolean) => void} props.onAtEnd
+ * @param {() => void} props.onDrag
  */
-function MessageScroller({ listRef, rows, place, hasNewer, onVisible, onAtEnd }) {
+function MessageScroller({ listRef, rows, place, hasNewer, onVisible, onAtEnd, onDrag }) {
   const [start] = useState(() => startOf(rows, place));
   const [isReady, setIsReady] = useState(false);
   const onReady = useCallback(() => setIsReady(true), []);
@@ -148,6 +149,7 @@ function MessageScroller({ listRef, rows, place, hasNewer, onVisible, onAtEnd })
       onViewableItemsChanged={onViewableItemsChanged}
       onReady={onReady}
       onScroll={onScroll}
+      onScrollBeginDrag={onDrag}
       onItemSizeChanged={onItemSizeChanged}
       style={FILL}
       {...KEYBOARD}

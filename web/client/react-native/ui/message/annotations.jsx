@@ -3,6 +3,7 @@ import { useMemo, useState } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { canClick, cardOf, clickReply } from '../../../view/annotations.js';
 import { translationOf } from '../../../view/translations.js';
+import { useAnnouncement } from '../base/announce.js';
 import { Button, Touchable } from '../base/button.jsx';
 import { Label } from '../base/label.jsx';
 import { useList } from '../chat/list_context.js';
@@ -89,9 +90,12 @@ function Buttons({ message, buttons }) {
 /** A message's buttons, or their outcome. @param {{message: Message}} props */
 export function ButtonCard({ message }) {
   const card = cardOf(message);
+  // A live region would also speak each old card that scrolls into view.
+  const [firstOutcome] = useState(card?.outcome);
+  useAnnouncement(card?.outcome && card.outcome !== firstOutcome ? card.outcome : '');
   if (!card) return null;
   return (
-    <View aria-live="polite">
+    <View>
       {card.outcome ? (
         <Label kind="smallBold" style={styles.outcome}>
           {card.outcome}
