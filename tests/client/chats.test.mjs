@@ -6,6 +6,7 @@ import {
   newChat,
   toPublicChat,
   confirmDraft,
+  applyChangedDetails,
   applyEntry,
   applyOwn,
   applyState,
@@ -74,15 +75,16 @@ test('a user ID that is also a property of every object is a valid title', () =>
     assert.equal(look({ ...newChat('d'), kind: 'direct', peer }).title, peer);
 });
 
-test('membership entries update the role, member count and title', () => {
+test('entries update the title and the membership, and a summary the role and the member count', () => {
   const chat = chatAfter(
     { kind: 'created', sender: 'ann', users: ['ann', 'bob', 'cat'], name: 'lunch' },
     { kind: 'removed', users: ['cat'] },
     { kind: 'renamed', name: 'dinner' },
+    { kind: 'role', sender: 'ann', users: ['bob'], role: 'owner' },
   );
-  assert.deepEqual([chat.role, chat.memberCount, look(chat).title], ['owner', 2, 'dinner']);
-  applyEntry(chat, entry({ kind: 'role', sender: 'ann', users: ['bob'], role: 'owner' }), 'ann');
-  assert.equal(chat.role, 'admin');
+  assert.deepEqual([chat.role, chat.memberCount, look(chat).title, chat.detailsSeq], ['owner', 0, 'dinner', 4]);
+  applyChangedDetails(chat, { name: 'dinner', role: 'admin', memberCount: 2 }, false);
+  assert.deepEqual([chat.role, chat.memberCount, chat.detailsSeq], ['admin', 2, undefined]);
   applyEntry(chat, entry({ kind: 'removed', users: ['ann'] }), 'ann');
   assert.equal(chat.role, 'none');
 });
@@ -189,18 +191,8 @@ test('read.all does not cover a message that arrives before its response', () =>
   assert.equal(toPublicChat(chat, [], {}).unread, 1);
 });
 
-test('the member count ignores the users of API keys', () => {
-  const created = { kind: 'created', sender: 'app', users: ['app', 'ann', 'bob'], apps: ['app'], chatKind: 'group' };
-  const added = { kind: 'added', users: ['bot', 'cat'], apps: ['bot'] };
-  const left = { kind: 'left', sender: 'app', users: ['app'], apps: ['app'] };
-  assert.equal(chatAfter(created).memberCount, 2);
-  assert.equal(chatAfter(created, added, left).memberCount, 3);
-});
-
-test('the backend does not become the peer of a direct chat, and can replace the owner of a group', () => {
+test('the backend does not become the peer of a direct chat', () => {
   assert.equal(chatAfter({ chatKind: 'direct', sender: 'app', byAdmin: true }, { sender: 'bob' }).peer, 'bob');
-  const created = { kind: 'created', sender: 'ann', users: ['ann', 'bob'], chatKind: 'group' };
-  assert.equal(chatAfter(created, { kind: 'role', sender: 'app', users: ['bob'], role: 'owner' }).role, 'admin');
 });
 
 test('a state update without a read position keeps that of the summary', () => {

@@ -309,6 +309,6 @@ test('the stack trace of an error points to the caller', async () => {
   await assert.rejects(joe.setStatus('busy'), /status must be an object, got "busy"/);
   await assert.rejects(joe.upload({ to: 'kim' }, 'photo.jpg'), /expected a File, Blob or Buffer, got photo\.jpg/);
   const { chat } = await joe.createGroup('myself');
-  assert.equal(joe.chat(chat).memberCount, 1);
+  await until('the group has one member', () => joe.chat(chat).memberCount === 1);
   await joe.close();
 });

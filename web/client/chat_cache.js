@@ -135,6 +135,9 @@ export class ChatCache {
     this.#me = this.#storedMe = me;
     // Release 0.1.0 stores the rules without understanding them.
     for (const { id, rules, encrypted } of chats) if (rules?.encrypted === 'on' && !encrypted) this.markEncrypted(id);
+    // Release 2.0.0 keeps the author of a removed avatar or metadata.
+    for (const { id, authors, picture, metadata } of chats)
+      if ((authors?.pictureBy && !picture) || (authors?.metadataBy && !metadata)) this.edit(id).detailsSeq ??= 1;
   }
 
   get hasEncrypted() {
@@ -263,6 +266,14 @@ export class ChatCache {
     return chat !== undefined && seq <= Math.max(chat.noted, chat.last?.seq ?? 0);
   }
   /**
+   * Returns true if the cache shows the effect of a confirmed change. Only the chat's summary reports a pin.
+   * @param {string} type The type of the request.
+   * @param {{chat: string, seq: number}} entry The entry that it has added.
+   */
+  reflects(type, { chat, seq }) {
+    return this.has(chat, seq) && !(type === 'message.pin' && this.#chats.get(chat)?.detailsSeq);
+  }
+  /**
    * Adds a chat to the cache without waiting for its first inbox entry. Called when the server confirms the request
    * that created the chat, or a message sent to the chat.
    * @param {string} id
@@ -276,8 +287,7 @@ export class ChatCache {
     const chat = this.edit(id);
     chat.order = 1; // a chat is listed only if its `order` is above 0
     if (fields.channel) chat.channel = true;
-    if (!isDirect)
-      Object.assign(chat, { name: fields.name, role: 'owner', memberCount: (fields.members ?? []).length + 1 });
+    if (!isDirect) Object.assign(chat, { name: fields.name, role: 'owner' });
   }
   /**
    * Records the other user of a direct chat.
@@ -293,12 +303,15 @@ export class ChatCache {
     this.#direct.set(user, id);
   }
 
-  /** @param {import('./protocol.js').Summary} summary @param {string} me @param {boolean} [isBehind] */
-  applySummary(summary, me, isBehind) {
+  /**
+   * @param {import('./protocol.js').Summary} summary @param {string} me
+   * @param {boolean} [isBehind] @param {boolean} [isOvertaken]
+   */
+  applySummary(summary, me, isBehind, isOvertaken) {
     if (summary.encrypted) this.markEncrypted(summary.chat, summary.peer);
     else if (!summary.unavailable && this.isEncrypted(summary)) this.onUnencrypted(summary.chat);
     const chat = this.edit(summary.chat);
-    applySummary(chat, summary, me, isBehind);
+    applySummary(chat, summary, me, isBehind, isOvertaken);
     if (!summary.unavailable) confirmRestriction(chat, summary);
     // The server reports a block or unblock before it has updated the direct chat, so this summary may not show the
     // change yet. In that case, mark the chat as outdated so that it is fetched again, at most BLOCK_RECHECKS times.

@@ -8,7 +8,7 @@ import {
   EDITED_FIELDS,
   STREAMED_FIELDS,
 } from './message_fields.js';
-import { applyChannelSummary, applyDetails, dropDetails } from './channels/records.js';
+import { applyChannelSummary, applyDetails, applyName, dropDetails } from './channels/records.js';
 import { raiseCleared } from './cleared.js';
 import { applyRestriction, isSameRestriction } from './restrictions.js';
 import { endIfCutOff } from './streams/reader.js';
@@ -228,7 +228,8 @@ const isEnded = ({ own, role, order }) => Boolean(own.ended && (own.left || role
  * @param {ChatRecord} chat Modified in place.
  */
 function skipSummaryIfEnded(chat) {
-  if (isEnded(chat) && chat.kind === 'group' && !chat.channel) chat.outdated = chat.unavailable = false;
+  if (isEnded(chat) && chat.kind === 'group' && !chat.channel)
+    Object.assign(chat, { outdated: false, unavailable: false, detailsSeq: undefined });
 }
 
 /**
@@ -254,19 +255,16 @@ export function applyEntry(chat, entry, me) {
   const wasChannel = chat.channel || entry.channel;
   if (entry.chatKind) chat.kind = entry.chatKind;
   if (chat.kind === 'direct') applyPeer(chat, entry, me);
-  if (entry.kind === 'pinned' || (entry.kind === 'deleted' && !entry.users?.length)) {
+  if (entry.kind === 'deleted' && !entry.users?.length)
     chat.pinnedMessages = chat.pinnedMessages.filter((seq) => seq !== entry.refSeq);
-    if (entry.kind === 'pinned' && !entry.off && entry.refSeq) chat.pinnedMessages.push(entry.refSeq);
-    if (entry.kind === 'deleted' && chat.picture?.seq === entry.refSeq) chat.picture = undefined;
-  }
   // Update the chat's last message and membership only if this entry is newer than `chat.last`. A summary from the
   // server's chat list may already have included this entry.
   if (entry.seq > (chat.last?.seq ?? 0)) {
     if (isMessage(entry) && !entry.threadOnly) chat.last = entry;
-    if (entry.count || entry.kind === 'text') chat.importedMs = entry.count ? 0 : entry.tsMs;
-    if (entry.chatDeleted) chat.importedMs = 0;
+    if (entry.count) chat.importedMs = 0;
     if (entry.chatDeleted && entry.inboxSeq) chat.channel = undefined; // a subscriber gets a notice instead
     if (isDisplayed(entry) && entry.kind !== 'text') applyMembership(chat, entry, me);
+    if (changesDetails(chat, entry)) chat.detailsSeq = entry.seq;
   }
   if (wasChannel && !chat.channel) endChannel(chat);
   chat.last &&= applyToMessage(chat.last, entry, me);
@@ -303,41 +301,30 @@ function applyCount(chat, entry, me) {
 }
 
 /**
- * Records who has set the details in an entry, before they are applied. Other kinds of entries only repeat them, so
- * the author of a detail that the device lacked is '' until the chat's summary arrives.
+ * Returns true for the rare entries, after which details.js fetches the chat's summary.
  * @param {ChatRecord} chat
  * @param {StoredMessage} entry
  */
-function applyAuthors(chat, { kind, sender, name, metadata, attachments, chatDeleted }) {
-  const author = kind === 'created' || kind === 'renamed' ? sender : '';
-  const isRepeated = !author && JSON.stringify(metadata) === JSON.stringify(chat.metadata);
-  const changed = {
-    ...(name && (name !== chat.name || kind === 'created') && { nameBy: author }),
-    ...(attachments && { pictureBy: author }),
-    ...(metadata && !isRepeated && { metadataBy: author }),
-  };
-  if (chatDeleted) chat.authors = undefined;
-  else if (chat.kind === 'group' && Object.keys(changed).length > 0) chat.authors = { ...chat.authors, ...changed };
+function changesDetails(chat, { kind, refSeq }) {
+  if (kind === 'text') return chat.count === 0; // imported or silent
+  // A summary that is being fetched may still have the deleted message as a pin or as the avatar.
+  if (kind === 'deleted') return Boolean(chat.detailsSeq) || chat.picture?.seq === refSeq;
+  return kind !== 'edited' && kind !== 'reacted';
 }
 
-/** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
+/**
+ * Applies what cannot wait for the summary: the name, the rules, and the start and end of the user's membership.
+ * @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me
+ */
 function applyMembership(chat, entry, me) {
   const users = entry.users ?? [];
-  const apps = entry.apps?.length ?? 0; // users that belong to API keys; the member count excludes them
-  applyAuthors(chat, entry);
-  if (entry.name || entry.chatDeleted) chat.name = entry.name ?? '';
-  if (entry.metadata) chat.metadata = metadataAfter(chat.metadata, entry.metadata);
-  if (entry.kind === 'renamed' && (entry.attachments || entry.off))
-    chat.picture = entry.attachments && { seq: entry.seq, ref: entry.attachments[0].ref };
-  if (entry.kind === 'created') chat.memberCount = users.length - apps;
-  if (entry.kind === 'added') chat.memberCount += users.length - apps;
-  if (entry.kind === 'removed' || entry.kind === 'left') chat.memberCount -= (users.length || 1) - apps;
+  applyName(chat, entry.name);
+  if (entry.chatDeleted) Object.assign(chat, { name: '', authors: undefined });
   if (chat.kind === 'direct' && entry.kind === 'created') chat.peer = users.find((user) => user !== me) ?? me;
   if (entry.kind === 'created') chat.role = entry.sender === me ? 'owner' : 'member';
   // A deleted chat has started again. The cached details may belong to its predecessor.
   if (entry.kind === 'created' && entry.seq > 1) chat.outdated = true;
-  // The user has just been added to the group. The entry lacks the member count, pins, rules and avatar, so mark the
-  // chat as outdated to have them fetched.
+  // The user has just been added to the group, and lacks its earlier entries.
   if (addsUser(entry, me)) Object.assign(chat, { role: 'member', outdated: true });
   if ((entry.kind === 'removed' && users.includes(me)) || (entry.kind === 'left' && entry.sender === me)) {
     dropDetails(chat);
@@ -349,9 +336,26 @@ function applyMembership(chat, entry, me) {
   if (/^(created|added|rules)$/.test(entry.kind) && Boolean(entry.channel) !== Boolean(chat.channel))
     Object.assign(chat, { channel: entry.channel, outdated: true });
   if (entry.kind === 'created' && chat.channel) chat.outdated = true;
-  if (entry.kind !== 'role') return;
-  if (users.includes(me)) chat.role = entry.role ?? 'member';
-  else if (entry.role === 'owner' && (entry.sender === me || chat.role === 'owner')) chat.role = 'admin';
+}
+
+/**
+ * Applies the details in a summary that was fetched after a rare entry.
+ * @param {ChatRecord} chat Modified in place.
+ * @param {import('./protocol.js').Summary | undefined} summary Absent if the user may no longer read the chat.
+ * @param {boolean} isOvertaken True if another rare entry has arrived since the request. Such a summary is used until
+ *   the next one arrives, because in a chat that changes constantly, every summary is overtaken.
+ */
+export function applyChangedDetails(chat, summary, isOvertaken) {
+  const { name, rules, role, memberCount, detailsSeq } = chat;
+  const mayUndoRemoval = isOvertaken && role === 'none' && memberCount === 0;
+  if (summary && !mayUndoRemoval) {
+    applyDetails(chat, summary);
+    if (chat.count === 0 && !chat.channel) chat.importedMs = summary.importedMs;
+  }
+  chat.detailsSeq = isOvertaken ? detailsSeq : undefined;
+  if (!isOvertaken) return;
+  applyName(chat, name);
+  chat.rules = rules;
 }
 
 /**
@@ -360,14 +364,15 @@ function applyMembership(chat, entry, me) {
  * @param {import('./protocol.js').Summary} summary
  * @param {string} me
  * @param {boolean} [isBehind] True if entries of the chat arrived while the summary was being fetched.
+ * @param {boolean} [isOvertaken] True if anything but new messages has changed the chat in that time.
  */
-export function applySummary(chat, summary, me, isBehind = false) {
+export function applySummary(chat, summary, me, isBehind = false, isOvertaken = false) {
   chat.order = Math.max(chat.order, summary.inboxSeq ?? 0);
   chat.kind = summary.kind;
   chat.unavailable = summary.unavailable ?? false;
   if (chat.unavailable) return; // The server could not load the chat's details, so keep the cached ones.
   raiseCleared(chat, summary.clearedSeq);
-  if (summary.channel) return applyChannelSummary(chat, summary, isBehind);
+  if (summary.channel) return applyChannelSummary(chat, summary, isBehind || isOvertaken);
   const wasChannel = chat.channel;
   chat.channel = chat.notify = undefined;
   chat.peer = summary.peer ?? (chat.kind === 'direct' ? me : '');
@@ -381,11 +386,15 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.own = { mentions: summary.mentions, ...chat.own, readSeq };
   const count = summary.last?.count ?? 0;
   chat.seen = Math.max(chat.seen, count - (summary.unread ?? 0));
-  chat.outdated = isBehind || (chat.last?.seq ?? 0) > (summary.last?.seq ?? Infinity);
+  const isOlder = (chat.last?.seq ?? 0) > (summary.last?.seq ?? Infinity);
+  // In a busy group, messages overtake every summary. They do not change its details.
+  const isBusy = isBehind && isOlder && chat.kind === 'group' && chat.count > 0;
+  chat.outdated = isOvertaken || (!isBusy && (isBehind || isOlder));
   if (wasChannel) endChannel(chat);
   if (chat.outdated) return;
-  chat.importedMs = summary.importedMs;
   applyDetails(chat, summary);
+  if (isBusy) return;
+  chat.importedMs = summary.importedMs;
   // If the summary's last message is already cached, keep the cached version, whose reactions the inbox entries keep
   // current. The summary's version may already include a reaction whose entry has not arrived yet, and that reaction
   // would be counted twice.
@@ -517,10 +526,6 @@ export function toPublicChat(record, items, contacts) {
   const unread = role === 'none' ? 0 : Math.max(0, chat.count - chat.seen);
   const { clearedSeq = 0 } = own;
   const last = chat.last && chat.last.seq > clearedSeq ? chat.last : null;
-  // As in the server's summary, a removed avatar or metadata has no author.
-  const authors = { ...chat.authors };
-  if (!chat.picture) delete authors.pictureBy;
-  if (!chat.metadata) delete authors.metadataBy;
   return {
     id: chat.id,
     kind: chat.kind,
@@ -551,7 +556,7 @@ export function toPublicChat(record, items, contacts) {
     rules: { ...DEFAULT_RULES, ...chat.rules, ...(chat.encrypted && { encrypted: 'on' }) },
     picture: chat.picture,
     ...(chat.metadata && { metadata: chat.metadata }),
-    ...(Object.keys(authors).length > 0 && { authors }),
+    ...(chat.authors && { authors: chat.authors }),
     pinned: own.pinned ?? false,
     archived: own.archived ?? false,
     tags: own.tags ?? [],

@@ -21,9 +21,9 @@ export class Confirmed {
     this.#context = context;
   }
 
-  /** Drops the items whose entries have arrived. */
+  /** Drops the items that the cache reflects. */
   dropReported() {
-    for (const item of this.items) if (this.#context.cache.has(item.sent.chat, item.sent.seq)) this.drop(item);
+    for (const item of this.items) if (this.#context.cache.reflects(item.type, item.sent)) this.drop(item);
   }
 
   /** @param {ConfirmedItem} item */

@@ -13,6 +13,7 @@ import { pageAbove, withoutCleared } from './cleared.js';
 import { Confirmed } from './confirmed.js';
 import { Conversions } from './conversions.js';
 import { Delivery } from './delivery.js';
+import { Details } from './details.js';
 import { decryptResponse, hasPlaintext, NoCipher, removeOwnDevice, WITHHELD } from './encrypted.js';
 import { ParleyError } from './errors.js';
 import { withChanges } from './optimistic.js';
@@ -127,7 +128,13 @@ export class Engine {
     };
     const optional = options.parts?.(/** @type {any} */ (context), this) ?? {};
     Object.assign(context, parts, optional);
-    this.#observers = [this.#tenant, this.#confirmed, parts.conversions, ...Object.values(optional)];
+    this.#observers = [
+      this.#tenant,
+      this.#confirmed,
+      parts.conversions,
+      new Details(context),
+      ...Object.values(optional),
+    ];
   }
 
   /** @returns {import('./internal.js').Services} */

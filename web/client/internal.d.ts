@@ -164,8 +164,10 @@ export interface ChatRecord {
   authors?: import('./protocol.js').Authors;
   metadata?: import('./protocol.js').Metadata;
   unavailable: boolean;
-  /** True if the chat's details cannot be derived from its entries, so its summary must be fetched again. */
+  /** True if the device may have missed changes of the chat, so its whole summary must be fetched again. */
   outdated?: boolean;
+  /** The seq of the newest entry that has changed the chat's details, until a summary has reported them. */
+  detailsSeq?: number;
   /** After a block or unblock of the other user: the remaining attempts to fetch a summary that shows the change. */
   rechecks?: number;
   /**
@@ -420,7 +422,7 @@ export interface Services extends Omit<EngineOptions, 'threads'> {
 /** What the parts may call on each other. These members are not yet set while their constructors run. */
 export interface Parts {
   calls: Pick<Calls, 'request' | 'forget'>;
-  channels: Pick<Channels, 'confirmed' | 'expire' | 'focusFields' | 'sync'>;
+  channels: Pick<Channels, 'chatsChanged' | 'confirmed' | 'expire' | 'focusFields' | 'sync'>;
   confirmed: Pick<Confirmed, 'drop' | 'items'>;
   conversions: import('./conversions.js').Conversions;
   hints: Pick<Hints, 'refocus' | 'written'>;

@@ -76,7 +76,7 @@ export class Listing {
       if (chat?.channel && isOvertaken(chat.id)) {
         cache.edit(chat.id).order = Math.max(chat.order, summary.inboxSeq ?? 0);
         channels.expire(chat.id);
-      } else cache.applySummary(summary, user, isBehind || isOvertaken(summary.chat));
+      } else cache.applySummary(summary, user, isBehind, isOvertaken(summary.chat));
     }
     const before = chats.at(-1)?.inboxSeq;
     return hasMore && before ? { before, pageToken: nextPageToken } : null;

@@ -726,7 +726,7 @@ export class Mutations {
     // Otherwise the sent message stays in `pending` until its inbox entry arrives.
     else this.outbox.confirm(item, /** @type {any} */ (answer));
     const addsEntry = item.type !== 'message.react' || !cache.get(item.fields.chat)?.channel;
-    if (item.type.startsWith('message.') && addsEntry && !cache.has(answer.chat, answer.seq))
+    if (item.type.startsWith('message.') && addsEntry && !cache.reflects(item.type, /** @type {any} */ (answer)))
       confirmed.items.push({ ...item, sent: /** @type {any} */ (answer) });
     // The request decides what is encrypted now, because a malicious response could name another chat, or none.
     const { encrypted, chat, kind, members } = item.fields;

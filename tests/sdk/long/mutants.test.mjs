@@ -43,7 +43,7 @@ const ENGINES = {
       ['offline_threads', 'history.js', 'all[0].seq === thread && all.length > (all[0].replies ?? 0)', 'true'],
       ['changes', 'offline/changes.js', "await this.#context.rows.range('r/', 'r0')", '[]'],
       ['changes', 'mutations.js', 'changes?.refused(refused)', '[]'],
-      ['changes', 'offline/changes.js', 'cache.has(item.sent.chat, item.sent.seq)', 'true'],
+      ['changes', 'offline/changes.js', 'cache.reflects(item.type, item.sent)', 'true'],
       ['changes', 'offline/changes.js', 'this.#giveUp(item)', 'null'],
       ['changes', 'offline/overlay.js', 'this.#emitReplies(item)', 'null'],
       ['changes', 'offline/overlay.js', 'items.reduce(pinsAfter, chat.pinnedMessages)', 'chat.pinnedMessages'],

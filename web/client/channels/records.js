@@ -29,6 +29,16 @@ export function applyDetails(chat, summary) {
   chat.picture = summary.picture;
   chat.metadata = summary.metadata;
   chat.authors = summary.authors;
+  chat.detailsSeq = undefined;
+}
+
+/**
+ * Applies the name in an entry or a notice. Its author may be blocked, and is '' until the summary arrives.
+ * @param {ChatRecord} chat Modified in place.
+ * @param {string} [name]
+ */
+export function applyName(chat, name) {
+  if (name && name !== chat.name) Object.assign(chat, { name, authors: { ...chat.authors, nameBy: '' } });
 }
 
 /** Keeps only the name, which a former member still sees. @param {ChatRecord} chat Modified in place. */
@@ -60,8 +70,7 @@ export function applyNotice(chat, { reason, name, role = 'none', count = 0, memb
   if (joins) chat.seen = Math.max(chat.seen, count);
   chat.channel = true;
   if (!detailsOnly) chat.order = Math.max(chat.order, inboxSeq);
-  if (name && name !== chat.name) chat.authors = { ...chat.authors, nameBy: '' }; // until the summary arrives
-  chat.name = name ?? chat.name;
+  applyName(chat, name);
   chat.count = Math.max(chat.count, count);
   chat.memberCount = memberCount ?? chat.memberCount;
   chat.role = role;

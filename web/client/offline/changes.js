@@ -71,7 +71,7 @@ export class Changes {
     const { cache, clock, confirmed, confirmedMs } = this.#context;
     for (const item of confirmed.items) {
       if (this.#dropping.has(item)) continue;
-      if (cache.has(item.sent.chat, item.sent.seq)) this.#drop(item);
+      if (cache.reflects(item.type, item.sent)) this.#drop(item);
       else if (this.#isLive && !this.#deadlines.has(item))
         this.#deadlines.set(
           item,

@@ -49,8 +49,8 @@ export class Members extends Map {
   }
 
   /**
-   * Returns a group's member count. The chat's `memberCount` can be too low: right after the current user is added, it
-   * counts only that user. This method therefore also considers the number of loaded members.
+   * Returns a group's member count. The chat's `memberCount` lags behind the entries, and is 0 until its first
+   * summary arrives. This method therefore also considers the number of loaded members.
    * @param {Chat} chat
    * @returns {number} 0 if unknown.
    */
