@@ -4,7 +4,8 @@
 // an encrypted group through late first logins, full mailboxes, logouts and stops at any write. Half of the seeds, from
 // seed 2 on, have threads, and all devices must then show the server's list of followed threads. Each user
 // also has a screen, which shows only what the events and the React stores report. Pages overtake its inbox. The offline
-// client queues operations of its own before it reconnects.
+// client queues operations of its own before it reconnects. With odd seeds, a connected and an offline device of the
+// Dart SDK must show the same too.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { ChannelMethods } from '../../web/client/channels/methods.js';
@@ -18,6 +19,7 @@ import { CLIENTS, OFFLINE, PLAIN } from './lib/clients.mjs';
 import { encryption } from './lib/encryption/devices.mjs';
 import { Mishaps } from './lib/encryption/mishaps.mjs';
 import { createGroup, eventuallyReads, recoveryKeyOf, SETTINGS, Site } from './lib/encryption/site.mjs';
+import { HAS_NATIVE_DEVICES, NativeDevice } from './lib/native_device.mjs';
 import { Workload } from './lib/workload.mjs';
 import { Real } from './lib/real.mjs';
 import { comparable, listed, Screen, stallInbox } from './lib/screen.mjs';
@@ -332,6 +334,14 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) },
       const client = await enter(user, optionsOf(user));
       screens.set(user, { client, screen: new Screen(client) });
     }
+    // Each takes a process, and their encryption needs the native library.
+    const nativeUsers = HAS_NATIVE_DEVICES && !encrypts ? [...clients.keys()].slice(0, 2) : [];
+    const natives = nativeUsers.map((user) => new NativeDevice(real, user, hasThreads));
+    const [, nativeOffline] = natives;
+    t.after(() => Promise.all(natives.map((device) => device.kill())));
+    t.diagnostic(`${natives.length} devices of the Dart SDK`);
+    await Promise.all(natives.map((device) => device.connect()));
+    await nativeOffline?.close();
     const workload = new Workload(seed, clients, backend, { encrypts, hasThreads });
     for (let i = 1; i <= CHECKPOINTS; i++) {
       for (let n = 0; n < OPERATIONS / 2; n++) await workload.step();
@@ -346,6 +356,16 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) },
         const { screen } = screens.get(user);
         await workload.queue(devices.offline, await startOffline(devices.offline));
         await whileConnected(devices.offline, () => compare(user, optionsOf(user), devices, workload, screen));
+      }
+      for (const device of natives.filter(({ user }) => clients.has(user))) {
+        if (device === nativeOffline) await device.connect();
+        const fresh = await enter(device.user, optionsOf(device.user));
+        const fail = (error) => assert.fail(`${error.message}\n\n${workload.log.join('\n')}`);
+        await device
+          .agreesWith(fresh)
+          .catch(fail)
+          .finally(() => fresh.close());
+        if (device === nativeOffline) await device.close();
       }
     }
   });
