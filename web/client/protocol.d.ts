@@ -98,7 +98,10 @@ export interface KeyDirectory {
   sealed?: string;
   /** only without `chat`: changes when the server's data is restored from a backup */
   era?: LongNumber;
-  /** Only without `chat`: the device of this `hello.device` had to make room for another, and may register again. */
+  /**
+   * Only without `chat`: the device of this `hello.device` may register again. It had to make room for another, or
+   * all of the user's tokens were revoked.
+   */
   evicted?: boolean;
 }
 
@@ -501,6 +504,22 @@ export interface DevicePush {
   secret?: string;
 }
 
+/** Response to `devices`. */
+export interface DeviceList {
+  /** at most 20, the most recently used first */
+  devices?: ListedDevice[];
+}
+
+/** One of the user's devices. */
+export interface ListedDevice {
+  /** ID of the device */
+  device: string;
+  /** when it last connected or received a message */
+  usedMs: number;
+  /** its push service, if it is registered for push notifications */
+  platform?: PushPlatform;
+}
+
 /** The server's limits, sent in `welcome`. */
 export interface Limits {
   /** maximum size of a frame */
@@ -584,7 +603,7 @@ export interface Welcome {
   defaultPreviews?: boolean;
   /** the user's tenant, for `push.remove`; absent for the tenant "default" */
   tenant?: string;
-  /** the token has the right `parley-guest`, so the user reaches only the chats that they were added to */
+  /** by `parley-guest` or the backend's mark, the user reaches only the chats that they were added to */
   guest?: boolean;
   /** what the user may do, as of this login */
   policies?: Policies;
@@ -1344,8 +1363,8 @@ export interface Done {
   /** for report.resolve with `user`: reports may remain; repeat the request with this as `after` */
   next?: string;
   /**
-   * For user.revoke with `device`: the device has no recorded login, so its token may still work under another
-   * device ID. Revoke that token's `jti`, or all of the user's tokens.
+   * For device.logout, and user.revoke with `device`: the device has no recorded login, so its token may still work
+   * under another device ID. Revoke that token's `jti`, or all of the user's tokens.
    */
   tokenUnknown?: boolean;
 }
@@ -1458,7 +1477,7 @@ export interface TenantBanList {
   next?: string;
 }
 
-/** A tenant's plan and suspension. Its users are rejected while `suspended` or `erasing` is true. */
+/** A tenant's plan and suspension. Its users are rejected while `suspended`, `erasing` or `erased` is true. */
 export interface TenantState {
   /** the tenant's plan; absent if it has none */
   plan?: string;
@@ -1466,6 +1485,8 @@ export interface TenantState {
   suspended?: boolean;
   /** an erasure has suspended the tenant, and has not finished */
   erasing?: boolean;
+  /** an erasure has closed the tenant's name, also to API keys */
+  erased?: boolean;
 }
 
 /** One user's report of a message. */

@@ -18,6 +18,7 @@ export const LOW_PRIORITY = new Set([
   'chats',
   'connect',
   'contacts',
+  'devices',
   'download',
   'heads',
   'history',

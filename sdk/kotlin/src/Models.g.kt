@@ -418,8 +418,8 @@ class KeyDirectory(json: Json) : Model(json) {
     /** only without `chat`: changes when the server's data is restored from a backup */
     val era: String get() = json.decimal("era")
     /**
-     * Only without `chat`: the device of this `hello.device` had to make room for another, and may register
-     * again.
+     * Only without `chat`: the device of this `hello.device` may register again. It had to make room for
+     * another, or all of the user's tokens were revoked.
      */
     val evicted: Boolean get() = json.bool("evicted")
 }
@@ -1109,6 +1109,36 @@ class Status(json: Json) : Model(json) {
     val changed: List<String> get() = json.list("changed")
 }
 
+/** Response to `devices`. */
+class DeviceList(json: Json) : Model(json) {
+    constructor(
+        devices: List<ListedDevice>? = null,
+    ) : this(jsonOf(
+        Field("devices", devices),
+    ))
+    /** at most 20, the most recently used first */
+    val devices: List<ListedDevice> get() = json.list<Json>("devices").map { ListedDevice(it) }
+}
+
+/** One of the user's devices. */
+class ListedDevice(json: Json) : Model(json) {
+    constructor(
+        device: String? = null,
+        usedMs: Long? = null,
+        platform: PushPlatform? = null,
+    ) : this(jsonOf(
+        Field("device", device),
+        Field("used_ms", usedMs),
+        Field("platform", platform),
+    ))
+    /** ID of the device */
+    val device: String get() = json.string("device")
+    /** when it last connected or received a message */
+    val usedMs: Long get() = json.long("used_ms")
+    /** its push service, if it is registered for push notifications */
+    val platform: PushPlatform get() = json.choice("platform", PushPlatform.entries)
+}
+
 /** The server's limits, sent in `welcome`. */
 class Limits(json: Json) : Model(json) {
     constructor(
@@ -1273,7 +1303,7 @@ class Welcome(json: Json) : Model(json) {
     val defaultPreviews: Boolean get() = json.bool("default_previews")
     /** the user's tenant, for `push.remove`; absent for the tenant "default" */
     val tenant: String get() = json.string("tenant")
-    /** the token has the right `parley-guest`, so the user reaches only the chats that they were added to */
+    /** by `parley-guest` or the backend's mark, the user reaches only the chats that they were added to */
     val guest: Boolean get() = json.bool("guest")
     /** what the user may do, as of this login */
     val policies: Policies? get() = json.childOrNull("policies")?.let { Policies(it) }
@@ -2588,9 +2618,9 @@ class ErrorFrame(json: Json) : Model(json) {
      */
     val chatLimit: String get() = json.string("chat_limit")
     /**
-     * For unauthorized: `account.logout` or `account.delete` ended the token, so the device should erase the
-     * user's data. Never erase for another refusal: a rotated key, a restore or a password change must not
-     * destroy unsent messages.
+     * For unauthorized: a logout, `account.delete` or an erasure ended the token, so the device should erase its
+     * data. Never erase for another refusal: a rotated key, a restore or a password change must not destroy
+     * unsent messages.
      */
     val loggedOut: Boolean get() = json.bool("logged_out")
 }
@@ -2665,8 +2695,8 @@ class Done(json: Json) : Model(json) {
     /** for report.resolve with `user`: reports may remain; repeat the request with this as `after` */
     val next: String get() = json.string("next")
     /**
-     * For user.revoke with `device`: the device has no recorded login, so its token may still work under another
-     * device ID. Revoke that token's `jti`, or all of the user's tokens.
+     * For device.logout, and user.revoke with `device`: the device has no recorded login, so its token may still
+     * work under another device ID. Revoke that token's `jti`, or all of the user's tokens.
      */
     val tokenUnknown: Boolean get() = json.bool("token_unknown")
 }
@@ -2888,16 +2918,18 @@ class TenantBanList(json: Json) : Model(json) {
     val next: String get() = json.string("next")
 }
 
-/** A tenant's plan and suspension. Its users are rejected while `suspended` or `erasing` is true. */
+/** A tenant's plan and suspension. Its users are rejected while `suspended`, `erasing` or `erased` is true. */
 class TenantState(json: Json) : Model(json) {
     constructor(
         plan: String? = null,
         suspended: Boolean? = null,
         erasing: Boolean? = null,
+        erased: Boolean? = null,
     ) : this(jsonOf(
         Field("plan", plan),
         Field("suspended", suspended),
         Field("erasing", erasing),
+        Field("erased", erased),
     ))
     /** the tenant's plan; absent if it has none */
     val plan: String get() = json.string("plan")
@@ -2905,6 +2937,8 @@ class TenantState(json: Json) : Model(json) {
     val suspended: Boolean get() = json.bool("suspended")
     /** an erasure has suspended the tenant, and has not finished */
     val erasing: Boolean get() = json.bool("erasing")
+    /** an erasure has closed the tenant's name, also to API keys */
+    val erased: Boolean get() = json.bool("erased")
 }
 
 /** One user's report of a message. */
@@ -5210,6 +5244,29 @@ class PushRemoveRequest(json: Json) : Request<Done>("push.remove", json) {
     val tenant: String get() = json.string("tenant")
 }
 
+/** Lists the devices that have connected and have not been logged out since. */
+class DevicesRequest(json: Json) : Request<DeviceList>("devices", json) {
+    constructor(
+    ) : this(jsonOf(
+    ))
+    override fun readResponse(frame: Json) = DeviceList(frame)
+}
+
+/**
+ * Logs out a device: revokes its tokens, and removes its push registration and encryption keys. Only this
+ * device gets `logged_out`. It can log in again with a new token.
+ */
+class DeviceLogoutRequest(json: Json) : Request<Done>("device.logout", json) {
+    constructor(
+        device: String? = null,
+    ) : this(jsonOf(
+        Field("device", device),
+    ))
+    override fun readResponse(frame: Json) = Done(frame)
+    /** ID of the device to log out */
+    val device: String get() = json.string("device")
+}
+
 /**
  * Changes the caller's key directory. The server does not interpret key material: each value is at most
  * 8,192 bytes of printable ASCII.
@@ -5664,7 +5721,7 @@ class UserSetRequest(json: Json) : Request<Done>("user.set", json) {
     val zone: String get() = json.string("zone")
     /** replaces the user's metadata; {} removes it */
     val metadata: Json get() = json.child("metadata")
-    /** marks the user as a guest; password logins then give only a guest's rights */
+    /** marks the user as a guest; every token then has only a guest's rights */
     val guest: Boolean get() = json.bool("guest")
     /** removes the mark; in JSON, `guest` set to false does the same */
     val noGuest: Boolean get() = json.bool("no_guest")
@@ -5677,11 +5734,13 @@ class UserRevokeRequest(json: Json) : Request<Done>("user.revoke", json) {
         device: String? = null,
         jti: String? = null,
         loggedOutMs: Long? = null,
+        untilMs: Long? = null,
     ) : this(jsonOf(
         Field("user", user),
         Field("device", device),
         Field("jti", jti),
         Field("logged_out_ms", loggedOutMs),
+        Field("until_ms", untilMs),
     ))
     override fun readResponse(frame: Json) = Done(frame)
     val user: String get() = json.string("user")
@@ -5694,6 +5753,8 @@ class UserRevokeRequest(json: Json) : Request<Done>("user.revoke", json) {
      * `logged_out`
      */
     val loggedOutMs: Long get() = json.long("logged_out_ms")
+    /** with `jti`: the token's expiry time, after which the revocation no longer counts toward the user's limit */
+    val untilMs: Long get() = json.long("until_ms")
 }
 
 /** Bans a user from the tenant, or lifts the ban. A new ban replaces the previous one. */
@@ -5871,15 +5932,23 @@ class TenantSuspendRequest(json: Json) : Request<TenantState>("tenant.suspend", 
     constructor(
         off: Boolean? = null,
         erasing: Boolean? = null,
+        close: Boolean? = null,
+        reopen: Boolean? = null,
     ) : this(jsonOf(
         Field("off", off),
         Field("erasing", erasing),
+        Field("close", close),
+        Field("reopen", reopen),
     ))
     override fun readResponse(frame: Json) = TenantState(frame)
     /** lifts the suspension */
     val off: Boolean get() = json.bool("off")
     /** sets or lifts the separate suspension of an erasure, and leaves `suspended` unchanged */
     val erasing: Boolean get() = json.bool("erasing")
+    /** ends an erasure: replaces `erasing` with `erased`; needs the permission `erase` */
+    val close: Boolean get() = json.bool("close")
+    /** replaces `erased` with `suspended`, to copy the tenant back from a backup; needs the permission `erase` */
+    val reopen: Boolean get() = json.bool("reopen")
 }
 
 /**
@@ -6150,6 +6219,7 @@ class ChatBanRequest(json: Json) : Request<Sent>("chat.ban", json) {
         mute: Boolean? = null,
         off: Boolean? = null,
         deleteMessages: Boolean? = null,
+        banId: String? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("client_msg_id", clientMsgId),
@@ -6158,6 +6228,7 @@ class ChatBanRequest(json: Json) : Request<Sent>("chat.ban", json) {
         Field("mute", mute),
         Field("off", off),
         Field("delete_messages", deleteMessages),
+        Field("ban_id", banId),
     ))
     override val hasIdempotencyKey get() = true
     override fun readResponse(frame: Json) = Sent(frame)
@@ -6172,6 +6243,11 @@ class ChatBanRequest(json: Json) : Request<Sent>("chat.ban", json) {
     val off: Boolean get() = json.bool("off")
     /** also deletes the user's messages in this chat */
     val deleteMessages: Boolean get() = json.bool("delete_messages")
+    /**
+     * With `delete_messages`: the `client_msg_id` of the caller's earlier ban with the same other fields. The
+     * request then only deletes what the user sent before that ban.
+     */
+    val banId: String get() = json.string("ban_id")
 }
 
 /** Lists a chat's bans and mutes, sorted by user ID. limit is 1..200, default 200. */

@@ -399,7 +399,8 @@ final class KeyDirectory extends Model {
   String get sealed => json['sealed'] as String? ?? '';
   /// only without `chat`: changes when the server's data is restored from a backup
   String get era => json['era'] as String? ?? '0';
-  /// Only without `chat`: the device of this `hello.device` had to make room for another, and may register again.
+  /// Only without `chat`: the device of this `hello.device` may register again. It had to make room for another, or
+  /// all of the user's tokens were revoked.
   bool get evicted => json['evicted'] as bool? ?? false;
 }
 
@@ -916,6 +917,28 @@ final class Status extends Model {
   List<String> get changed => readList(json['changed']);
 }
 
+/// Response to `devices`.
+final class DeviceList extends Model {
+  DeviceList({List<ListedDevice>? devices})
+    : super(writeFields({'devices': devices}));
+  const DeviceList.fromJson(super.json);
+  /// at most 20, the most recently used first
+  List<ListedDevice> get devices => readModels(json['devices'], ListedDevice.fromJson);
+}
+
+/// One of the user's devices.
+final class ListedDevice extends Model {
+  ListedDevice({String? device, int? usedMs, PushPlatform? platform})
+    : super(writeFields({'device': device, 'used_ms': usedMs, 'platform': platform}));
+  const ListedDevice.fromJson(super.json);
+  /// ID of the device
+  String get device => json['device'] as String? ?? '';
+  /// when it last connected or received a message
+  int get usedMs => json['used_ms'] as int? ?? 0;
+  /// its push service, if it is registered for push notifications
+  PushPlatform get platform => readEnum(json['platform'], PushPlatform.values);
+}
+
 /// The server's limits, sent in `welcome`.
 final class Limits extends Model {
   Limits({
@@ -1082,7 +1105,7 @@ final class Welcome extends Model {
   bool get defaultPreviews => json['default_previews'] as bool? ?? false;
   /// the user's tenant, for `push.remove`; absent for the tenant "default"
   String get tenant => json['tenant'] as String? ?? '';
-  /// the token has the right `parley-guest`, so the user reaches only the chats that they were added to
+  /// by `parley-guest` or the backend's mark, the user reaches only the chats that they were added to
   bool get guest => json['guest'] as bool? ?? false;
   /// what the user may do, as of this login
   Policies? get policies => readModel(json['policies'], Policies.fromJson);
@@ -2241,7 +2264,7 @@ final class ErrorFrame extends Model {
   /// if it applies only to searches, and "events" if it applies only to custom events. For unavailable:
   /// "cold_storage" if only requests that need old messages are affected
   String get chatLimit => json['chat_limit'] as String? ?? '';
-  /// For unauthorized: `account.logout` or `account.delete` ended the token, so the device should erase the user's
+  /// For unauthorized: a logout, `account.delete` or an erasure ended the token, so the device should erase its
   /// data. Never erase for another refusal: a rotated key, a restore or a password change must not destroy unsent
   /// messages.
   bool get loggedOut => json['logged_out'] as bool? ?? false;
@@ -2303,8 +2326,8 @@ final class Done extends Model {
   int get closed => json['closed'] as int? ?? 0;
   /// for report.resolve with `user`: reports may remain; repeat the request with this as `after`
   String get next => json['next'] as String? ?? '';
-  /// For user.revoke with `device`: the device has no recorded login, so its token may still work under another
-  /// device ID. Revoke that token's `jti`, or all of the user's tokens.
+  /// For device.logout, and user.revoke with `device`: the device has no recorded login, so its token may still work
+  /// under another device ID. Revoke that token's `jti`, or all of the user's tokens.
   bool get tokenUnknown => json['token_unknown'] as bool? ?? false;
 }
 
@@ -2488,10 +2511,10 @@ final class TenantBanList extends Model {
   String get next => json['next'] as String? ?? '';
 }
 
-/// A tenant's plan and suspension. Its users are rejected while `suspended` or `erasing` is true.
+/// A tenant's plan and suspension. Its users are rejected while `suspended`, `erasing` or `erased` is true.
 final class TenantState extends Model {
-  TenantState({String? plan, bool? suspended, bool? erasing})
-    : super(writeFields({'plan': plan, 'suspended': suspended, 'erasing': erasing}));
+  TenantState({String? plan, bool? suspended, bool? erasing, bool? erased})
+    : super(writeFields({'plan': plan, 'suspended': suspended, 'erasing': erasing, 'erased': erased}));
   const TenantState.fromJson(super.json);
   /// the tenant's plan; absent if it has none
   String get plan => json['plan'] as String? ?? '';
@@ -2499,6 +2522,8 @@ final class TenantState extends Model {
   bool get suspended => json['suspended'] as bool? ?? false;
   /// an erasure has suspended the tenant, and has not finished
   bool get erasing => json['erasing'] as bool? ?? false;
+  /// an erasure has closed the tenant's name, also to API keys
+  bool get erased => json['erased'] as bool? ?? false;
 }
 
 /// One user's report of a message.
@@ -4435,6 +4460,27 @@ final class PushRemoveRequest extends Request<Done> {
   String get tenant => json['tenant'] as String? ?? '';
 }
 
+/// Lists the devices that have connected and have not been logged out since.
+final class DevicesRequest extends Request<DeviceList> {
+  DevicesRequest()
+    : super(writeFields({}));
+  const DevicesRequest.fromJson(super.json);
+  @override String get type => 'devices';
+  @override DeviceList readResponse(Json frame) => DeviceList.fromJson(frame);
+}
+
+/// Logs out a device: revokes its tokens, and removes its push registration and encryption keys. Only this device
+/// gets `logged_out`. It can log in again with a new token.
+final class DeviceLogoutRequest extends Request<Done> {
+  DeviceLogoutRequest({String? device})
+    : super(writeFields({'device': device}));
+  const DeviceLogoutRequest.fromJson(super.json);
+  @override String get type => 'device.logout';
+  @override Done readResponse(Json frame) => Done.fromJson(frame);
+  /// ID of the device to log out
+  String get device => json['device'] as String? ?? '';
+}
+
 /// Changes the caller's key directory. The server does not interpret key material: each value is at most 8,192
 /// bytes of printable ASCII.
 final class KeysSetRequest extends Request<KeysVersion> {
@@ -4811,7 +4857,7 @@ final class UserSetRequest extends Request<Done> {
   String get zone => json['zone'] as String? ?? '';
   /// replaces the user's metadata; {} removes it
   Json get metadata => json['metadata'] as Json? ?? const {};
-  /// marks the user as a guest; password logins then give only a guest's rights
+  /// marks the user as a guest; every token then has only a guest's rights
   bool get guest => json['guest'] as bool? ?? false;
   /// removes the mark; in JSON, `guest` set to false does the same
   bool get noGuest => json['no_guest'] as bool? ?? false;
@@ -4819,8 +4865,14 @@ final class UserSetRequest extends Request<Done> {
 
 /// Revokes tokens issued to the user so far: all of them, those for one device, or the one with this jti.
 final class UserRevokeRequest extends Request<Done> {
-  UserRevokeRequest({String? user, String? device, String? jti, int? loggedOutMs})
-    : super(writeFields({'user': user, 'device': device, 'jti': jti, 'logged_out_ms': loggedOutMs}));
+  UserRevokeRequest({String? user, String? device, String? jti, int? loggedOutMs, int? untilMs})
+    : super(writeFields({
+      'user': user,
+      'device': device,
+      'jti': jti,
+      'logged_out_ms': loggedOutMs,
+      'until_ms': untilMs,
+  }));
   const UserRevokeRequest.fromJson(super.json);
   @override String get type => 'user.revoke';
   @override Done readResponse(Json frame) => Done.fromJson(frame);
@@ -4831,6 +4883,8 @@ final class UserRevokeRequest extends Request<Done> {
   String get jti => json['jti'] as String? ?? '';
   /// repeats a logout of this time after a restore: the revoked tokens that were issued by then get `logged_out`
   int get loggedOutMs => json['logged_out_ms'] as int? ?? 0;
+  /// with `jti`: the token's expiry time, after which the revocation no longer counts toward the user's limit
+  int get untilMs => json['until_ms'] as int? ?? 0;
 }
 
 /// Bans a user from the tenant, or lifts the ban. A new ban replaces the previous one.
@@ -4973,8 +5027,8 @@ final class TenantPlanRequest extends Request<TenantState> {
 
 /// Suspends the tenant, or lifts the suspension. The response is `tenant.state`.
 final class TenantSuspendRequest extends Request<TenantState> {
-  TenantSuspendRequest({bool? off, bool? erasing})
-    : super(writeFields({'off': off, 'erasing': erasing}));
+  TenantSuspendRequest({bool? off, bool? erasing, bool? close, bool? reopen})
+    : super(writeFields({'off': off, 'erasing': erasing, 'close': close, 'reopen': reopen}));
   const TenantSuspendRequest.fromJson(super.json);
   @override String get type => 'tenant.suspend';
   @override TenantState readResponse(Json frame) => TenantState.fromJson(frame);
@@ -4982,6 +5036,10 @@ final class TenantSuspendRequest extends Request<TenantState> {
   bool get off => json['off'] as bool? ?? false;
   /// sets or lifts the separate suspension of an erasure, and leaves `suspended` unchanged
   bool get erasing => json['erasing'] as bool? ?? false;
+  /// ends an erasure: replaces `erasing` with `erased`; needs the permission `erase`
+  bool get close => json['close'] as bool? ?? false;
+  /// replaces `erased` with `suspended`, to copy the tenant back from a backup; needs the permission `erase`
+  bool get reopen => json['reopen'] as bool? ?? false;
 }
 
 /// Looks up at most 200 users and returns the profiles of those who are registered. Requires the server setting
@@ -5191,6 +5249,7 @@ final class ChatBanRequest extends Request<Sent> {
       bool? mute,
       bool? off,
       bool? deleteMessages,
+      String? banId,
   })
     : super(writeFields({
       'chat': chat,
@@ -5200,6 +5259,7 @@ final class ChatBanRequest extends Request<Sent> {
       'mute': mute,
       'off': off,
       'delete_messages': deleteMessages,
+      'ban_id': banId,
   }));
   const ChatBanRequest.fromJson(super.json);
   @override String get type => 'chat.ban';
@@ -5216,6 +5276,9 @@ final class ChatBanRequest extends Request<Sent> {
   bool get off => json['off'] as bool? ?? false;
   /// also deletes the user's messages in this chat
   bool get deleteMessages => json['delete_messages'] as bool? ?? false;
+  /// With `delete_messages`: the `client_msg_id` of the caller's earlier ban with the same other fields. The request
+  /// then only deletes what the user sent before that ban.
+  String get banId => json['ban_id'] as String? ?? '';
 }
 
 /// Lists a chat's bans and mutes, sorted by user ID. limit is 1..200, default 200.

@@ -19,6 +19,7 @@ internal val LOW_PRIORITY = setOf(
     "chats",
     "connect",
     "contacts",
+    "devices",
     "download",
     "heads",
     "history",

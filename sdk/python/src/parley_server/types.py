@@ -17,6 +17,8 @@ class AboutArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -47,6 +49,8 @@ class AccountCodeArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -79,6 +83,8 @@ class AccountCreateArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -95,6 +101,8 @@ class AccountDeleteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -110,7 +118,7 @@ class Done(TypedDict, total=False):
     next: str
     """For report.resolve with `user`: reports may remain; repeat the request with this as `after`."""
     token_unknown: bool
-    """For user.revoke with `device`: the device has no recorded login, so its token may still work under another device ID. Revoke that token's `jti`, or all of the user's tokens."""
+    """For device.logout, and user.revoke with `device`: the device has no recorded login, so its token may still work under another device ID. Revoke that token's `jti`, or all of the user's tokens."""
 
 
 class AccountLoginArguments(TypedDict, total=False):
@@ -127,6 +135,8 @@ class AccountLoginArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -145,6 +155,8 @@ class AccountLogoutArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -163,6 +175,8 @@ class AccountPasswordArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -191,6 +205,8 @@ class AudienceArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -209,6 +225,8 @@ class BlockArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -227,6 +245,8 @@ class BlocksArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -252,6 +272,8 @@ class CardArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -295,6 +317,8 @@ class CardSetArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -311,6 +335,8 @@ class CardsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -336,6 +362,8 @@ class ChatAddArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -376,6 +404,8 @@ class ChatAnswerArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -394,6 +424,8 @@ class ChatArchiveArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -416,12 +448,16 @@ class ChatBanArguments(TypedDict, total=False):
     """Lifts the ban or mute."""
     delete_messages: bool | None
     """Also deletes the user's messages in this chat."""
+    ban_id: str | None
+    """With `delete_messages`: the `client_msg_id` of the caller's earlier ban with the same other fields. The request then only deletes what the user sent before that ban."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -442,6 +478,8 @@ class ChatBansArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -482,6 +520,8 @@ class ChatBrowseArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -530,6 +570,8 @@ class ChatClearArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -550,6 +592,8 @@ class ChatConvertArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -598,6 +642,8 @@ class ChatCreateArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -620,6 +666,8 @@ class ChatDeleteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -640,6 +688,8 @@ class ChatEventArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -656,6 +706,8 @@ class ChatGetArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1072,6 +1124,8 @@ class ChatImportArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1101,6 +1155,8 @@ class ChatInviteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1134,6 +1190,8 @@ class ChatInvitesArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1161,6 +1219,8 @@ class ChatJoinArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1179,6 +1239,8 @@ class ChatLeaveArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1201,6 +1263,8 @@ class ChatListArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1219,6 +1283,8 @@ class ChatMuteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1237,6 +1303,8 @@ class ChatNotifyArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1255,6 +1323,8 @@ class ChatPeekArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1273,6 +1343,8 @@ class ChatPinArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1289,6 +1361,8 @@ class ChatPreviewArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1309,6 +1383,8 @@ class ChatRemoveArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1331,6 +1407,8 @@ class ChatRoleArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1385,6 +1463,8 @@ class ChatRulesArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1403,6 +1483,8 @@ class ChatTagArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1421,6 +1503,8 @@ class ChatThreadsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1457,6 +1541,8 @@ class ChatUninviteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1481,6 +1567,8 @@ class ChatUnreadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1513,6 +1601,8 @@ class ChatUpdateArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1547,6 +1637,8 @@ class ChatsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1576,6 +1668,8 @@ class ConnectArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1608,6 +1702,8 @@ class ContactAddArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1624,6 +1720,8 @@ class ContactRemoveArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1642,6 +1740,8 @@ class ContactsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1665,6 +1765,56 @@ class ContactList(TypedDict, total=False):
     """More results follow this page."""
 
 
+class DeviceLogoutArguments(TypedDict, total=False):
+    """The fields of `device.logout`."""
+    device: Required[str]
+    """ID of the device to log out."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
+    strict: bool | None
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
+
+
+class DevicesArguments(TypedDict, total=False):
+    """The fields of `devices`."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
+    strict: bool | None
+    """If false, unknown fields are ignored. By default, a request that has one is rejected."""
+
+
+class ListedDevice(TypedDict, total=False):
+    """One of the user's devices."""
+    device: Required[str]
+    """ID of the device."""
+    used_ms: Required[int]
+    """When it last connected or received a message."""
+    platform: Literal["none", "apns", "fcm", "web"]
+    """Its push service, if it is registered for push notifications."""
+
+
+class DeviceList(TypedDict, total=False):
+    """Response to `devices`."""
+    devices: list[ListedDevice]
+    """At most 20, the most recently used first."""
+
+
 class DownloadArguments(TypedDict, total=False):
     """The fields of `download`."""
     chat: Required[str]
@@ -1681,6 +1831,8 @@ class DownloadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1725,6 +1877,8 @@ class DraftArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1741,6 +1895,8 @@ class HeadsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1779,6 +1935,8 @@ class HistoryArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1825,6 +1983,8 @@ class KeysBackupArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1851,6 +2011,8 @@ class KeysClaimArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1897,6 +2059,8 @@ class KeysQueryArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -1938,7 +2102,7 @@ class KeyDirectory(TypedDict, total=False):
     era: str
     """Only without `chat`: changes when the server's data is restored from a backup."""
     evicted: bool
-    """Only without `chat`: the device of this `hello.device` had to make room for another, and may register again."""
+    """Only without `chat`: the device of this `hello.device` may register again. It had to make room for another, or all of the user's tokens were revoked."""
 
 
 class KeyDirectories(TypedDict, total=False):
@@ -1965,6 +2129,8 @@ class KeysRestoreArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2025,6 +2191,8 @@ class KeysSendArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2077,6 +2245,8 @@ class KeysSetArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2109,6 +2279,8 @@ class KeysSyncArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2153,6 +2325,8 @@ class MembersArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2211,6 +2385,8 @@ class MessageDeleteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2255,6 +2431,8 @@ class MessageEditArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2283,6 +2461,8 @@ class MessagePinArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2315,6 +2495,8 @@ class MessageReactArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2329,6 +2511,8 @@ class PingArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2360,6 +2544,8 @@ class ProfileArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2380,6 +2566,8 @@ class PushRemoveArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2398,6 +2586,8 @@ class PushesArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2470,6 +2660,8 @@ class ReadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2484,6 +2676,8 @@ class ReadAllArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2510,6 +2704,8 @@ class ReportArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2534,6 +2730,8 @@ class ReportResolveArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2552,6 +2750,8 @@ class ReportsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2620,6 +2820,8 @@ class SearchArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2699,6 +2901,8 @@ class SendArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2743,6 +2947,8 @@ class SettingsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2765,6 +2971,8 @@ class StatusArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2791,6 +2999,8 @@ class StreamAppendArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2825,6 +3035,8 @@ class StreamFinishArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2847,6 +3059,8 @@ class StreamStopArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2861,6 +3075,8 @@ class TenantGetArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2868,13 +3084,15 @@ class TenantGetArguments(TypedDict, total=False):
 
 
 class TenantState(TypedDict, total=False):
-    """A tenant's plan and suspension. Its users are rejected while `suspended` or `erasing` is true."""
+    """A tenant's plan and suspension. Its users are rejected while `suspended`, `erasing` or `erased` is true."""
     plan: str
     """The tenant's plan; absent if it has none."""
     suspended: bool
     """The backend or an operator has suspended the tenant."""
     erasing: bool
     """An erasure has suspended the tenant, and has not finished."""
+    erased: bool
+    """An erasure has closed the tenant's name, also to API keys."""
 
 
 class TenantPlanArguments(TypedDict, total=False):
@@ -2889,6 +3107,8 @@ class TenantPlanArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2901,12 +3121,18 @@ class TenantSuspendArguments(TypedDict, total=False):
     """Lifts the suspension."""
     erasing: bool | None
     """Sets or lifts the separate suspension of an erasure, and leaves `suspended` unchanged."""
+    close: bool | None
+    """Ends an erasure: replaces `erasing` with `erased`; needs the permission `erase`."""
+    reopen: bool | None
+    """Replaces `erased` with `suspended`, to copy the tenant back from a backup; needs the permission `erase`."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2923,6 +3149,8 @@ class TenantUsageArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2960,6 +3188,8 @@ class ThreadFollowArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -2984,6 +3214,8 @@ class ThreadReadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3006,6 +3238,8 @@ class ThreadsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3034,6 +3268,8 @@ class TypingArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3048,6 +3284,8 @@ class UnreadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3089,6 +3327,8 @@ class UploadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3115,6 +3355,8 @@ class UserBanArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3133,6 +3375,8 @@ class UserBansArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3169,6 +3413,8 @@ class UserEraseArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3199,6 +3445,8 @@ class UserErasedArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3217,6 +3465,8 @@ class UserExportArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3470,6 +3720,8 @@ class UserListArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3493,6 +3745,8 @@ class UserPresenceArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3531,12 +3785,16 @@ class UserRevokeArguments(TypedDict, total=False):
     """Revokes only the token with this `jti` claim."""
     logged_out_ms: int | None
     """Repeats a logout of this time after a restore: the revoked tokens that were issued by then get `logged_out`."""
+    until_ms: int | None
+    """With `jti`: the token's expiry time, after which the revocation no longer counts toward the user's limit."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3557,6 +3815,8 @@ class UserSearchArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3578,7 +3838,7 @@ class UserSetArguments(TypedDict, total=False):
     metadata: Mapping[str, Any] | None
     """Replaces the user's metadata; {} removes it."""
     guest: bool | None
-    """Marks the user as a guest; password logins then give only a guest's rights."""
+    """Marks the user as a guest; every token then has only a guest's rights."""
     no_guest: bool | None
     """Removes the mark; in JSON, `guest` set to false does the same."""
     as_: UserId | None
@@ -3587,6 +3847,8 @@ class UserSetArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3611,6 +3873,8 @@ class WhoArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None
@@ -3684,6 +3948,8 @@ class StreamArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in. It must be one that the credential is for."""
+    app_user: bool | None
+    """Allows the request to name an API key's own user."""
     moderated: bool | None
     """Applies the moderation webhook and the user's ban."""
     strict: bool | None

@@ -4,512 +4,522 @@ import type * as protocol from '../../protocol.js';
 export interface Requests<M = protocol.Metadata> {
   /** Get the server properties that a client needs before login. */
   'about': {
-    request: { as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: AboutServerData & IgnoredData & { id?: number; type: "about" };
   };
   /** Exchange the one-time code of a login link for a token. */
   'account.code': {
-    request: { code: string; clientMsgId?: string; device?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { code: string; clientMsgId?: string; device?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: AccountData & IgnoredData & { id?: number; type: "account" };
   };
   /** Sign up with a password. */
   'account.create': {
-    request: { user: string; password: string; device?: string; name?: string; tenant?: string; as?: string; asName?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; password: string; device?: string; name?: string; tenant?: string; as?: string; asName?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: AccountData & IgnoredData & { id?: number; type: "account" };
   };
   /** Delete the account. */
   'account.delete': {
-    request: { password?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { password?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Log in with a password and get a token. */
   'account.login': {
-    request: { user: string; password: string; device?: string; tenant?: string; as?: string; asName?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; password: string; device?: string; tenant?: string; as?: string; asName?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: AccountData & IgnoredData & { id?: number; type: "account" };
   };
   /** Revoke the tokens of one device, or of all devices. */
   'account.logout': {
-    request: { device?: string; all?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { device?: string; all?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Change the password. */
   'account.password': {
-    request: { password?: string; newPassword: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { password?: string; newPassword: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Set who can see the user's online status and last seen time. */
   'audience': {
-    request: { online?: ShownFields; lastSeen?: ShownFields; changed?: Array<string>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { online?: ShownFields; lastSeen?: ShownFields; changed?: Array<string>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Block a user, or unblock them. */
   'block': {
-    request: { user: string; off?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; off?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** List the blocked users, ordered by user ID. */
   'blocks': {
-    request: { after?: string; limit?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { after?: string; limit?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: BlockListData & IgnoredData & { id?: number; type: "blocks" };
   };
   /** Get the public profile of a user. */
   'card': {
-    request: { user: string; large?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; large?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.CardShown<M> & IgnoredData & { id?: number; type: "card" };
   };
   /** Change the user's avatar, locale and time zone. */
   'card.set': {
-    request: { avatar?: string; locale?: string; zone?: string; largeAvatar?: string; changed?: Array<string>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { avatar?: string; locale?: string; zone?: string; largeAvatar?: string; changed?: Array<string>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Look up a list of user IDs and get the profiles of the registered ones. */
   'cards': {
-    request: { users: Array<string>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { users: Array<string>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: CardListData<M> & IgnoredData & { id?: number; type: "cards" };
   };
   /** Add members to a group. */
   'chat.add': {
-    request: { chat: string; clientMsgId?: string; members: Array<string>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; members: Array<string>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Accept or decline a message request from a non-contact. */
   'chat.answer': {
-    request: { chat: string; verdict: "none" | "accept" | "decline"; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; verdict: "none" | "accept" | "decline"; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Archive a chat until a new message arrives, or unarchive it. */
   'chat.archive': {
-    request: { chat: string; off?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; off?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Ban or mute a user in a group or channel, or lift the ban. */
   'chat.ban': {
-    request: { chat: string; clientMsgId?: string; user: string; untilMs?: number; mute?: boolean; off?: boolean; deleteMessages?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; user: string; untilMs?: number; mute?: boolean; off?: boolean; deleteMessages?: boolean; banId?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** List the bans and mutes of a chat, ordered by user ID. */
   'chat.bans': {
-    request: { chat: string; after?: string; limit?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; after?: string; limit?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.BanList & IgnoredData & { id?: number; type: "bans" };
   };
   /** List the open chats that have the rule `listed`, paginated: pass `next` of a page as `after`. */
   'chat.browse': {
-    request: { prefix?: string; after?: string; limit?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { prefix?: string; after?: string; limit?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ChatPageData<M> & IgnoredData & { id?: number; type: "chat.list" };
   };
   /** Delete the history of a chat up to `seq`, only for the user. */
   'chat.clear': {
-    request: { chat: string; seq: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; seq: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Convert a group to a channel, or a channel to a group. */
   'chat.convert': {
-    request: { chat: string; clientMsgId?: string; channel?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; channel?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Create a group, or a direct chat with one user. */
   'chat.create': {
-    request: { clientMsgId?: string; kind?: "group" | "direct"; name?: string; members?: Array<string>; history?: "all" | "from_join"; channel?: boolean; metadata?: M; chat?: string; encrypted?: boolean; locks?: ChatLocksFields; disappearS?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { clientMsgId?: string; kind?: "group" | "direct"; name?: string; members?: Array<string>; history?: "all" | "from_join"; channel?: boolean; metadata?: M; chat?: string; encrypted?: boolean; locks?: ChatLocksFields; disappearS?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Delete a chat and its messages for everyone. */
   'chat.delete': {
-    request: { chat: string; clientMsgId?: string; forget?: boolean; erase?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; forget?: boolean; erase?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Send a custom event to the viewers of a chat. It is not stored and may be lost. */
   'chat.event': {
-    request: { chat: string; name: string; data?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; name: string; data?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Get the summary of one chat, including its metadata. */
   'chat.get': {
-    request: { chat: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Summary<M> & IgnoredData & { id?: number; type: "chat" };
   };
   /** Import message history from another system, in order. */
   'chat.import': {
-    request: { chat: string; messages: Array<OldMessageFields<M>>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; messages: Array<OldMessageFields<M>>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ImportedData & IgnoredData & { id?: number; type: "chat.import" };
   };
   /** Create an invite link, optionally with an expiry time and a use limit. */
   'chat.invite': {
-    request: { chat: string; untilMs?: number; uses?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; untilMs?: number; uses?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Invite & IgnoredData & { id?: number; type: "invite" };
   };
   /** List the usable invite links of a chat, without their secrets. */
   'chat.invites': {
-    request: { chat: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.InviteList & IgnoredData & { id?: number; type: "invites" };
   };
   /** Join a group or channel with an `invite` link, or an open `chat` by its ID. */
   'chat.join': {
-    request: { chat?: string; invite?: string; clientMsgId?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean } & ({ chat: string } | { invite: string });
+    request: { chat?: string; invite?: string; clientMsgId?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean } & ({ chat: string } | { invite: string });
     response: protocol.Summary<M> & IgnoredData & { id?: number; type: "chat" };
   };
   /** Leave a chat. */
   'chat.leave': {
-    request: { chat: string; clientMsgId?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** List the tenant's chats, paginated: pass `next` of a page as `after`. */
   'chat.list': {
-    request: { after?: string; limit?: number; kind?: "any" | "group" | "direct" | "channel"; includeErasable?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { after?: string; limit?: number; kind?: "any" | "group" | "direct" | "channel"; includeErasable?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ChatPageData<M> & IgnoredData & { id?: number; type: "chat.list" };
   };
   /** Mute a chat until `until_ms`; 0 unmutes it. */
   'chat.mute': {
-    request: { chat: string; untilMs?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; untilMs?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Select which posts of a channel notify the subscriber. */
   'chat.notify': {
-    request: { chat: string; notify: "none" | "all" | "mentions"; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; notify: "none" | "all" | "mentions"; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Get the name and size of a chat before joining it. Only POST is accepted, to keep invite links out of URLs. */
   'chat.peek': {
-    request: { chat?: string; invite?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean } & ({ chat: string } | { invite: string });
+    request: { chat?: string; invite?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean } & ({ chat: string } | { invite: string });
     response: protocol.Summary<M> & IgnoredData & { id?: number; type: "chat" };
   };
   /** Pin a chat to the top of the chat list, or unpin it. */
   'chat.pin': {
-    request: { chat: string; off?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; off?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Get the name and size of the chat that an invite link leads to, before login. */
   'chat.preview': {
-    request: { invite: string; tenant?: string; as?: string; asName?: string; moderated?: boolean; strict?: boolean };
+    request: { invite: string; tenant?: string; as?: string; asName?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Summary<M> & IgnoredData & { id?: number; type: "chat" };
   };
   /** Remove members from a group. */
   'chat.remove': {
-    request: { chat: string; clientMsgId?: string; members: Array<string>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; members: Array<string>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Change the role of a member. Assigning the owner role transfers ownership of the group. */
   'chat.role': {
-    request: { chat: string; clientMsgId?: string; user: string; role: "none" | "owner" | "admin" | "member"; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; user: string; role: "none" | "owner" | "admin" | "member"; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Set the permissions of each role in a group, the retention period, and the timer of disappearing messages. */
   'chat.rules': {
-    request: { chat: string; clientMsgId?: string; add?: "none" | "owner" | "admin" | "member"; rename?: "none" | "owner" | "admin" | "member"; pin?: "none" | "owner" | "admin" | "member"; post?: "none" | "owner" | "admin" | "member"; keepDays?: number; join?: "none" | "members" | "anyone"; read?: "none" | "members" | "anyone"; grow?: "none" | "on" | "off"; slowS?: number; noSlow?: boolean; notify?: "none" | "all" | "mentions"; listSubscribers?: "none" | "on" | "off"; disappearS?: number; noDisappear?: boolean; encrypted?: "none" | "on" | "off"; locks?: ChatLocksFields; mentionAll?: "none" | "owner" | "admin" | "member"; listed?: "none" | "on" | "off"; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; add?: "none" | "owner" | "admin" | "member"; rename?: "none" | "owner" | "admin" | "member"; pin?: "none" | "owner" | "admin" | "member"; post?: "none" | "owner" | "admin" | "member"; keepDays?: number; join?: "none" | "members" | "anyone"; read?: "none" | "members" | "anyone"; grow?: "none" | "on" | "off"; slowS?: number; noSlow?: boolean; notify?: "none" | "all" | "mentions"; listSubscribers?: "none" | "on" | "off"; disappearS?: number; noDisappear?: boolean; encrypted?: "none" | "on" | "off"; locks?: ChatLocksFields; mentionAll?: "none" | "owner" | "admin" | "member"; listed?: "none" | "on" | "off"; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Replace the user's private tags of a chat, by which `chats` can filter. */
   'chat.tag': {
-    request: { chat: string; tags?: Array<string>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; tags?: Array<string>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** List the recently active threads of a chat, the latest reply first. */
   'chat.threads': {
-    request: { chat: string; limit?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; limit?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ActiveThreadsData & IgnoredData & { id?: number; type: "active.threads" };
   };
   /** Revoke an invite link. */
   'chat.uninvite': {
-    request: { chat: string; inviteId: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; inviteId: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Mark a chat as unread, optionally from the message `seq` on, or clear that mark. */
   'chat.unread': {
-    request: { chat: string; off?: boolean; seq?: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; off?: boolean; seq?: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Change the name or avatar of a group. */
   'chat.update': {
-    request: { chat: string; clientMsgId?: string; name?: string; picture?: AttachmentFields; noPicture?: boolean; metadata?: M; metadataPatch?: Record<string, any>; ifMetadata?: Record<string, any>; silent?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; name?: string; picture?: AttachmentFields; noPicture?: boolean; metadata?: M; metadataPatch?: Record<string, any>; ifMetadata?: Record<string, any>; silent?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** List the user's chats, ordered by their latest message, newest first. */
   'chats': {
-    request: { before?: number; limit?: number; unread?: boolean; kind?: "any" | "group" | "direct" | "channel"; archived?: boolean; noArchived?: boolean; tag?: string; pageToken?: string; metadata?: Partial<M>; pages?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { before?: number; limit?: number; unread?: boolean; kind?: "any" | "group" | "direct" | "channel"; archived?: boolean; noArchived?: boolean; tag?: string; pageToken?: string; metadata?: Partial<M>; pages?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ChatListData<M> & IgnoredData & { id?: number; type: "chats" };
   };
   /** List the servers that a client can connect to, best first. */
   'connect': {
-    request: { region?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { region?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: EdgesData & IgnoredData & { id?: number; type: "connect" };
   };
   /** Add a user to the contact list. */
   'contact.add': {
-    request: { user: string; name?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; name?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Remove a user from the contact list. */
   'contact.remove': {
-    request: { user: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** List the user's contacts, ordered by user ID. */
   'contacts': {
-    request: { after?: string; limit?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { after?: string; limit?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ContactListData & IgnoredData & { id?: number; type: "contacts" };
+  };
+  /** Log out one of the user's devices, and revoke its tokens. */
+  'device.logout': {
+    request: { device: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
+    response: DoneData & IgnoredData & { id?: number; type: "done" };
+  };
+  /** List the user's devices that are not logged out, the most recently used first. */
+  'devices': {
+    request: { as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
+    response: DeviceListData & IgnoredData & { id?: number; type: "devices" };
   };
   /** Get a signed URL for downloading an attachment. */
   'download': {
-    request: { chat: string; seq: number; ref: string; messageId?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; seq: number; ref: string; messageId?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Link & IgnoredData & { id?: number; type: "link" };
   };
   /** Save the draft of a message and sync it to all of the user's devices. */
   'draft': {
-    request: { chat: string; body?: string; replyTo?: number; replyToId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; body?: string; replyTo?: number; replyToId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Get the current summaries of up to 100 chats, with exact unread counts. */
   'heads': {
-    request: { chats: Array<string>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chats: Array<string>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ChatListData<M> & IgnoredData & { id?: number; type: "chats" };
   };
   /** List the messages of a chat, paginated: the newest, or those before, after or around a message. */
   'history': {
-    request: { chat: string; before?: number; after?: number; around?: number; limit?: number; fromStart?: boolean; thread?: number; messagesOnly?: boolean; knownPieces?: number; knownBytes?: number; messageId?: string; main?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; before?: number; after?: number; around?: number; limit?: number; fromStart?: boolean; thread?: number; messagesOnly?: boolean; knownPieces?: number; knownBytes?: number; messageId?: string; main?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Page<M> & IgnoredData & { id?: number; type: "page" };
   };
   /** Store encrypted message keys in the user's key backup. */
   'keys.backup': {
-    request: { keys?: Array<BackupKeyFields>; remove?: Array<string>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { keys?: Array<BackupKeyFields>; remove?: Array<string>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Claim one-time keys of a chat's devices. Without `chat`, claim the user's own, which needs `manage`. */
   'keys.claim': {
-    request: { chat?: string; devices?: Array<DeviceAddressFields>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat?: string; devices?: Array<DeviceAddressFields>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: KeysClaimedData & IgnoredData & { id?: number; type: "keys.claim" };
   };
   /** Get the key directories of a chat's members. Without `chat`, get the user's own, which needs `manage`. */
   'keys.query': {
-    request: { chat?: string; users?: Array<string>; known?: Array<KnownKeysFields>; after?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat?: string; users?: Array<string>; known?: Array<KnownKeysFields>; after?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: KeyDirectoriesData & IgnoredData & { id?: number; type: "keys.query" };
   };
   /** Get encrypted message keys from the user's key backup. */
   'keys.restore': {
-    request: { sessions?: Array<string>; list?: boolean; after?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { sessions?: Array<string>; list?: boolean; after?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: KeysRestoredData & IgnoredData & { id?: number; type: "keys.restore" };
   };
   /** Send to-device messages to a chat's devices. Without `chat`, send to the user's own, which needs `manage`. */
   'keys.send': {
-    request: { chat?: string; to?: Array<KeysRecipientFields>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat?: string; to?: Array<KeysRecipientFields>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: KeysSentData & IgnoredData & { id?: number; type: "keys.send" };
   };
   /** Change the user's key directory: the identity, the sealed secrets and the devices. */
   'keys.set': {
-    request: { previous?: string; identity?: string; sealed?: string; put?: Array<DeviceUploadFields>; remove?: Array<string>; drained?: string; clearBackup?: boolean; drainedDevice?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { previous?: string; identity?: string; sealed?: string; put?: Array<DeviceUploadFields>; remove?: Array<string>; drained?: string; clearBackup?: boolean; drainedDevice?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: KeysVersionData & IgnoredData & { id?: number; type: "keys.set" };
   };
   /** Read and acknowledge a device's mailbox, and upload one-time keys. */
   'keys.sync': {
-    request: { device: string; counter?: number; ack?: string; after?: string; oneTimeKeys?: Array<string>; fallbackKey?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { device: string; counter?: number; ack?: string; after?: string; oneTimeKeys?: Array<string>; fallbackKey?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: KeysMailboxData & IgnoredData & { id?: number; type: "keys.sync" };
   };
   /** List the members of a chat, ordered by user ID. */
   'members': {
-    request: { chat: string; after?: string; limit?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; after?: string; limit?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.MemberList<M> & IgnoredData & { id?: number; type: "members" };
   };
   /** Delete a message, for all members or only for the user. */
   'message.delete': {
-    request: { chat: string; clientMsgId?: string; seq: number; forMe?: boolean; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; seq: number; forMe?: boolean; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Replace the text of one of the user's own messages. */
   'message.edit': {
-    request: { chat: string; clientMsgId?: string; seq: number; body?: string; mentions?: Array<string>; mentionAll?: boolean; metadata?: M; epoch?: string; metadataOnly?: boolean; tsMs?: number; metadataPatch?: Record<string, any>; ifMetadata?: Record<string, any>; messageId?: string; cursorEra?: string; ifTextSeq?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; seq: number; body?: string; mentions?: Array<string>; mentionAll?: boolean; metadata?: M; epoch?: string; metadataOnly?: boolean; tsMs?: number; metadataPatch?: Record<string, any>; ifMetadata?: Record<string, any>; messageId?: string; cursorEra?: string; ifTextSeq?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Pin a message in its chat, or unpin it. */
   'message.pin': {
-    request: { chat: string; clientMsgId?: string; seq: number; off?: boolean; tsMs?: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; seq: number; off?: boolean; tsMs?: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Add a reaction to a message, or remove it. */
   'message.react': {
-    request: { chat: string; clientMsgId?: string; seq: number; reaction: string; off?: boolean; tsMs?: number; messageId?: string; cursorEra?: string; user?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; seq: number; reaction: string; off?: boolean; tsMs?: number; messageId?: string; cursorEra?: string; user?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Check that the server is reachable and get its current time. */
   'ping': {
-    request: { as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: PongData & IgnoredData & { id?: number; type: "pong" };
   };
   /** Set the user's display name. */
   'profile': {
-    request: { name: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { name: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Unregister a device from push notifications with the secret of its registration, without a token. */
   'push.remove': {
-    request: { user: string; device: string; secret: string; tenant?: string; as?: string; asName?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; device: string; secret: string; tenant?: string; as?: string; asName?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** List the devices registered for push notifications, and the delivery results. */
   'pushes': {
-    request: { chat?: string; seq?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat?: string; seq?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: PushListData & IgnoredData & { id?: number; type: "pushes" };
   };
   /** Mark all messages of a chat up to `seq` as read. */
   'read': {
-    request: { chat: string; seq: number; known?: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; seq: number; known?: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Mark all chats as read. */
   'read.all': {
-    request: { as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Report a message to the operator. */
   'report': {
-    request: { chat: string; seq: number; reason?: string; text?: string; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; seq: number; reason?: string; text?: string; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Close the report of the message `seq` in `chat`, or all reports about the messages of `user`. */
   'report.resolve': {
-    request: { chat?: string; seq?: number; messageId?: string; user?: string; after?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean } & ({ chat: string } | { user: string });
+    request: { chat?: string; seq?: number; messageId?: string; user?: string; after?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean } & ({ chat: string } | { user: string });
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** List the open reports of the tenant, paginated: pass `next` of a page as `after`. */
   'reports': {
-    request: { after?: string; limit?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { after?: string; limit?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ReportListData<M> & IgnoredData & { id?: number; type: "reports" };
   };
   /** Search the messages of one chat or of all chats, paginated: pass `next` of a page as `after`. */
   'search': {
-    request: { query: string; chat?: string; after?: string; limit?: number; sender?: string; sinceMs?: number; untilMs?: number; hasFile?: boolean; exclude?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { query: string; chat?: string; after?: string; limit?: number; sender?: string; sinceMs?: number; untilMs?: number; hasFile?: boolean; exclude?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: SearchResultsData<M> & IgnoredData & { id?: number; type: "search" };
   };
   /** Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat. */
   'send': {
-    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: M; epoch?: string; stream?: boolean; silent?: boolean; predecessor?: string; replyToId?: string; cursorEra?: string; threadOnly?: boolean; poll?: PollFields; keepUnread?: boolean; metadataPatch?: Record<string, any>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean } & ({ chat: string } | { to: string });
+    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: M; epoch?: string; stream?: boolean; silent?: boolean; predecessor?: string; replyToId?: string; cursorEra?: string; threadOnly?: boolean; poll?: PollFields; keepUnread?: boolean; metadataPatch?: Record<string, any>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean } & ({ chat: string } | { to: string });
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Change the user's settings. */
   'settings': {
-    request: { hideRead?: boolean; requests?: boolean; push?: PushSettingsFields; changed?: Array<string>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { hideRead?: boolean; requests?: boolean; push?: PushSettingsFields; changed?: Array<string>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Set the user's status message. */
   'status': {
-    request: { show?: "auto" | "away" | "busy" | "invisible"; text?: string; untilMs?: number; changed?: Array<string>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { show?: "auto" | "away" | "busy" | "invisible"; text?: string; untilMs?: number; changed?: Array<string>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Add a piece of text to one of the user's own streamed messages. */
   'stream.append': {
-    request: { chat: string; seq: number; index: number; text?: string; metadataPatch?: Record<string, any>; messageId?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; seq: number; index: number; text?: string; metadataPatch?: Record<string, any>; messageId?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: StreamStatusData & IgnoredData & { id?: number; type: "stream" };
   };
   /** End one of the user's own streamed messages. */
   'stream.finish': {
-    request: { chat: string; seq: number; interrupted?: boolean; metadataPatch?: Record<string, any>; messageId?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; seq: number; interrupted?: boolean; metadataPatch?: Record<string, any>; messageId?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: StreamStatusData & IgnoredData & { id?: number; type: "stream" };
   };
   /** Stop a streamed message as a reader, and keep its text so far. */
   'stream.stop': {
-    request: { chat: string; seq: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; seq: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: StreamStatusData & IgnoredData & { id?: number; type: "stream" };
   };
   /** Get the tenant's plan, and whether it is suspended. */
   'tenant.get': {
-    request: { as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: TenantStateData & IgnoredData & { id?: number; type: "tenant.state" };
   };
   /** Set or remove the tenant's plan, which selects its limits and policies. */
   'tenant.plan': {
-    request: { plan?: string; off?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { plan?: string; off?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: TenantStateData & IgnoredData & { id?: number; type: "tenant.state" };
   };
   /** Suspend the tenant's users and notifications, or lift the suspension. */
   'tenant.suspend': {
-    request: { off?: boolean; erasing?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { off?: boolean; erasing?: boolean; close?: boolean; reopen?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: TenantStateData & IgnoredData & { id?: number; type: "tenant.state" };
   };
   /** Count the tenant's users, active users and chats, paginated: add up the pages. */
   'tenant.usage': {
-    request: { after?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { after?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: UsagePageData & IgnoredData & { id?: number; type: "tenant.usage" };
   };
   /** Follow a thread, or unfollow it. */
   'thread.follow': {
-    request: { chat: string; thread: number; off?: boolean; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; thread: number; off?: boolean; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Mark the replies of a thread up to `seq` as read. */
   'thread.read': {
-    request: { chat: string; thread: number; seq: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; thread: number; seq: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** List the threads that the user follows, with their unread counts, the latest reply first. */
   'threads': {
-    request: { unread?: boolean; chat?: string; before?: string; limit?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { unread?: boolean; chat?: string; before?: string; limit?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ThreadListData & IgnoredData & { id?: number; type: "threads" };
   };
   /** Start or stop the user's typing indicator in a chat. */
   'typing': {
-    request: { chat: string; off?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; off?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Get the total numbers of unread messages and mentions in all of the user's chats. */
   'unread': {
-    request: { as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: UnreadTotalsData & IgnoredData & { id?: number; type: "unread" };
   };
   /** Get a signed URL for uploading a file, which a message can then attach. */
   'upload': {
-    request: { chat?: string; to?: string; contentType: string; size: number; resumable?: boolean; ref?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean } & ({ chat: string } | { to: string });
+    request: { chat?: string; to?: string; contentType: string; size: number; resumable?: boolean; ref?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean } & ({ chat: string } | { to: string });
     response: protocol.Link & IgnoredData & { id?: number; type: "link" };
   };
   /** Ban a user from the tenant, permanently or until a time, or lift the ban. */
   'user.ban': {
-    request: { user: string; untilMs?: number; reason?: string; off?: boolean; deleteMessages?: boolean; deleteUntilMs?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; untilMs?: number; reason?: string; off?: boolean; deleteMessages?: boolean; deleteUntilMs?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** List the users who are banned from the tenant, paginated: pass `next` of a page as `after`. */
   'user.bans': {
-    request: { after?: string; limit?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { after?: string; limit?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: TenantBanListData & IgnoredData & { id?: number; type: "user.bans" };
   };
   /** Erase everything that a user has written. Repeating the request returns the progress. */
   'user.erase': {
-    request: { user: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ErasedData & IgnoredData & { id?: number; type: "user.erased" };
   };
   /** Get the progress of erasing a user. */
   'user.erased': {
-    request: { user: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ErasedData & IgnoredData & { id?: number; type: "user.erased" };
   };
   /** Export the data that a user wrote or is named in, paginated: pass `next` of a page as `after`. */
   'user.export': {
-    request: { user: string; after?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; after?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: ExportedData<M> & IgnoredData & { id?: number; type: "user.export" };
   };
   /** List the tenant's users, paginated: pass `next` of a page as `after`. */
   'user.list': {
-    request: { after?: string; limit?: number; includeErased?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { after?: string; limit?: number; includeErased?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: UserPageData<M> & IgnoredData & { id?: number; type: "users" };
   };
   /** Get the current presence of up to 200 users. */
   'user.presence': {
-    request: { users: Array<string>; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { users: Array<string>; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: PresenceData & IgnoredData & { id?: number; type: "presence" };
   };
   /** Revoke the tokens issued to a user so far: all of them, those of one device, or a single one. */
   'user.revoke': {
-    request: { user: string; device?: string; jti?: string; loggedOutMs?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; device?: string; jti?: string; loggedOutMs?: number; untilMs?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Find users by the start of their name. Requires the setting `edge.user_search`. */
   'user.search': {
-    request: { prefix: string; after?: string; limit?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { prefix: string; after?: string; limit?: number; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: UserPageData<M> & IgnoredData & { id?: number; type: "users" };
   };
   /** Create a user or update their name and profile. Omitted fields keep their values. */
   'user.set': {
-    request: { user: string; name?: string; avatar?: string; locale?: string; zone?: string; metadata?: M; guest?: boolean; noGuest?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; name?: string; avatar?: string; locale?: string; zone?: string; metadata?: M; guest?: boolean; noGuest?: boolean; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** List the delivery and read receipts of a message, ordered by user ID. */
   'who': {
-    request: { chat: string; seq: number; after?: string; limit?: number; messageId?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; seq: number; after?: string; limit?: number; messageId?: string; as?: string; asName?: string; tenant?: string; appUser?: boolean; moderated?: boolean; strict?: boolean };
     response: protocol.WhoList & IgnoredData & { id?: number; type: "who" };
   };
 }
@@ -540,6 +550,7 @@ type ClaimedKeyData = { user: string; device: string; key: string };
 type ContactListData = { contacts?: Array<protocol.Contact>; hasMore?: boolean };
 type DeviceAddressData = { user?: string; device?: string };
 type DeviceAddressFields = { user?: string; device?: string };
+type DeviceListData = { devices?: Array<ListedDeviceData> };
 type DeviceMessageFields = { device?: string; body?: string };
 type DeviceRecordData = { device: string; usedMs?: number; seenMs?: number; tokenIds?: Array<string>; tokenIssuedMs?: number };
 type DeviceUploadFields = { id?: string; keys?: string; dehydrated?: string; oneTimeKeys?: Array<string>; fallbackKey?: string };
@@ -561,6 +572,7 @@ type KeysSentData = { changed?: Array<string>; full?: Array<DeviceAddressData> }
 type KeysVersionData = { version?: string };
 type KnownKeysFields = { user?: string; version?: string };
 type ListedChatData<M> = { chat: string; kind?: "group" | "direct"; channel?: boolean; name?: string; memberCount?: number; creator?: string; createdMs?: number; metadata?: M };
+type ListedDeviceData = { device: string; usedMs: number; platform?: "none" | "apns" | "fcm" | "web" };
 type MailboxMessageData = { sender: string; chat?: string; body: string };
 type MessageAtFields = { chat: string; seq: number; messageId?: string };
 type OldMessageFields<M> = { as?: string; asName?: string; clientMsgId: string; tsMs: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: M; mentions?: Array<string>; mentionAll?: boolean; editedMs?: number; system?: boolean; threadOnly?: boolean };
@@ -583,7 +595,7 @@ type ShownFields = { to?: "known" | "contacts" | "nobody"; except?: Array<string
 type StreamStatusData = { state?: "none" | "open" | "finished" | "stopped" | "interrupted"; pieces?: number; patchIgnored?: boolean };
 type TenantBanData = { user: string; untilMs?: number; reason?: string; tsMs: number };
 type TenantBanListData = { bans?: Array<TenantBanData>; next?: string };
-type TenantStateData = { plan?: string; suspended?: boolean; erasing?: boolean };
+type TenantStateData = { plan?: string; suspended?: boolean; erasing?: boolean; erased?: boolean };
 type ThreadListData = { threads?: Array<ThreadStateData>; next?: string; inboxSeq?: number };
 type ThreadStateData = { chat: string; thread: number; following?: boolean; lastSeq?: number; lastMs?: number; readSeq?: number; unread?: number; mentions?: number };
 type UnreadTotalsData = { unread?: number; mentions?: number; chats?: number; approximate?: boolean; threads?: number; threadMentions?: number };

@@ -18,6 +18,7 @@ const lowPriority = {
   'chats',
   'connect',
   'contacts',
+  'devices',
   'download',
   'heads',
   'history',

@@ -236,6 +236,14 @@ class Requests(ABC):
         """Iterates over the items of all pages of `contacts`."""
         return self.items("contacts", **known("contacts", types.ContactsArguments, fields))
 
+    def device_logout(self, **fields: Unpack[types.DeviceLogoutArguments]) -> types.Done:
+        """Log out one of the user's devices, and revoke its tokens. An API key needs the `users` permission."""
+        return cast(types.Done, self.request("device.logout", **known("device.logout", types.DeviceLogoutArguments, fields)))
+
+    def devices(self, **fields: Unpack[types.DevicesArguments]) -> types.DeviceList:
+        """List the user's devices that are not logged out, the most recently used first. An API key needs the `read` permission."""
+        return cast(types.DeviceList, self.request("devices", **known("devices", types.DevicesArguments, fields)))
+
     def download(self, **fields: Unpack[types.DownloadArguments]) -> types.Link:
         """Get a signed URL for downloading an attachment. An API key needs the `read` permission."""
         return cast(types.Link, self.request("download", **known("download", types.DownloadArguments, fields)))
@@ -723,6 +731,14 @@ class AsyncRequests(ABC):
     def iter_contacts(self, **fields: Unpack[types.ContactsArguments]) -> AsyncIterator[types.Contact]:
         """Iterates over the items of all pages of `contacts`."""
         return self.items("contacts", **known("contacts", types.ContactsArguments, fields))
+
+    async def device_logout(self, **fields: Unpack[types.DeviceLogoutArguments]) -> types.Done:
+        """Log out one of the user's devices, and revoke its tokens. An API key needs the `users` permission."""
+        return cast(types.Done, await self.request("device.logout", **known("device.logout", types.DeviceLogoutArguments, fields)))
+
+    async def devices(self, **fields: Unpack[types.DevicesArguments]) -> types.DeviceList:
+        """List the user's devices that are not logged out, the most recently used first. An API key needs the `read` permission."""
+        return cast(types.DeviceList, await self.request("devices", **known("devices", types.DevicesArguments, fields)))
 
     async def download(self, **fields: Unpack[types.DownloadArguments]) -> types.Link:
         """Get a signed URL for downloading an attachment. An API key needs the `read` permission."""

@@ -18,6 +18,7 @@ let lowPriority: Set<String> = [
   "chats",
   "connect",
   "contacts",
+  "devices",
   "download",
   "heads",
   "history",

@@ -428,7 +428,8 @@ public struct KeyDirectory: ParleyModel {
   public var sealed: String { json.get("sealed", or: "") }
   /// only without `chat`: changes when the server's data is restored from a backup
   public var era: String { json.get("era", or: "0") }
-  /// Only without `chat`: the device of this `hello.device` had to make room for another, and may register again.
+  /// Only without `chat`: the device of this `hello.device` may register again. It had to make room for another, or
+  /// all of the user's tokens were revoked.
   public var evicted: Bool { json.get("evicted", or: false) }
 }
 
@@ -1092,6 +1093,36 @@ public struct Status: ParleyModel {
   public var changed: [String] { json.get("changed", or: []) }
 }
 
+/// Response to `devices`.
+public struct DeviceList: ParleyModel {
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(devices: [ListedDevice]? = nil) {
+    json = JSONObject()
+    json.set("devices", devices)
+  }
+  /// at most 20, the most recently used first
+  public var devices: [ListedDevice] { json.get("devices", or: []) }
+}
+
+/// One of the user's devices.
+public struct ListedDevice: ParleyModel {
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(device: String? = nil, usedMs: Int? = nil, platform: PushPlatform? = nil) {
+    json = JSONObject()
+    json.set("device", device)
+    json.set("used_ms", usedMs)
+    json.set("platform", platform)
+  }
+  /// ID of the device
+  public var device: String { json.get("device", or: "") }
+  /// when it last connected or received a message
+  public var usedMs: Int { json.get("used_ms", or: 0) }
+  /// its push service, if it is registered for push notifications
+  public var platform: PushPlatform { json.get("platform", or: .fallback) }
+}
+
 /// The server's limits, sent in `welcome`.
 public struct Limits: ParleyModel {
   public private(set) var json: JSONObject
@@ -1261,7 +1292,7 @@ public struct Welcome: ParleyModel {
   public var defaultPreviews: Bool { json.get("default_previews", or: false) }
   /// the user's tenant, for `push.remove`; absent for the tenant "default"
   public var tenant: String { json.get("tenant", or: "") }
-  /// the token has the right `parley-guest`, so the user reaches only the chats that they were added to
+  /// by `parley-guest` or the backend's mark, the user reaches only the chats that they were added to
   public var guest: Bool { json.get("guest", or: false) }
   /// what the user may do, as of this login
   public var policies: Policies? { json.get("policies") }
@@ -2530,7 +2561,7 @@ public struct ErrorFrame: ParleyModel {
   /// if it applies only to searches, and "events" if it applies only to custom events. For unavailable:
   /// "cold_storage" if only requests that need old messages are affected
   public var chatLimit: String { json.get("chat_limit", or: "") }
-  /// For unauthorized: `account.logout` or `account.delete` ended the token, so the device should erase the user's
+  /// For unauthorized: a logout, `account.delete` or an erasure ended the token, so the device should erase its
   /// data. Never erase for another refusal: a rotated key, a restore or a password change must not destroy unsent
   /// messages.
   public var loggedOut: Bool { json.get("logged_out", or: false) }
@@ -2603,8 +2634,8 @@ public struct Done: ParleyModel {
   public var closed: Int { json.get("closed", or: 0) }
   /// for report.resolve with `user`: reports may remain; repeat the request with this as `after`
   public var next: String { json.get("next", or: "") }
-  /// For user.revoke with `device`: the device has no recorded login, so its token may still work under another
-  /// device ID. Revoke that token's `jti`, or all of the user's tokens.
+  /// For device.logout, and user.revoke with `device`: the device has no recorded login, so its token may still work
+  /// under another device ID. Revoke that token's `jti`, or all of the user's tokens.
   public var tokenUnknown: Bool { json.get("token_unknown", or: false) }
 }
 
@@ -2828,15 +2859,16 @@ public struct TenantBanList: ParleyModel {
   public var next: String { json.get("next", or: "") }
 }
 
-/// A tenant's plan and suspension. Its users are rejected while `suspended` or `erasing` is true.
+/// A tenant's plan and suspension. Its users are rejected while `suspended`, `erasing` or `erased` is true.
 public struct TenantState: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(plan: String? = nil, suspended: Bool? = nil, erasing: Bool? = nil) {
+  public init(plan: String? = nil, suspended: Bool? = nil, erasing: Bool? = nil, erased: Bool? = nil) {
     json = JSONObject()
     json.set("plan", plan)
     json.set("suspended", suspended)
     json.set("erasing", erasing)
+    json.set("erased", erased)
   }
   /// the tenant's plan; absent if it has none
   public var plan: String { json.get("plan", or: "") }
@@ -2844,6 +2876,8 @@ public struct TenantState: ParleyModel {
   public var suspended: Bool { json.get("suspended", or: false) }
   /// an erasure has suspended the tenant, and has not finished
   public var erasing: Bool { json.get("erasing", or: false) }
+  /// an erasure has closed the tenant's name, also to API keys
+  public var erased: Bool { json.get("erased", or: false) }
 }
 
 /// One user's report of a message.
@@ -5146,6 +5180,32 @@ public struct PushRemoveRequest: ParleyRequest {
   public var tenant: String { json.get("tenant", or: "") }
 }
 
+/// Lists the devices that have connected and have not been logged out since.
+public struct DevicesRequest: ParleyRequest {
+  public typealias Response = DeviceList
+  public var type: String { "devices" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init() {
+    json = JSONObject()
+  }
+}
+
+/// Logs out a device: revokes its tokens, and removes its push registration and encryption keys. Only this device
+/// gets `logged_out`. It can log in again with a new token.
+public struct DeviceLogoutRequest: ParleyRequest {
+  public typealias Response = Done
+  public var type: String { "device.logout" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(device: String? = nil) {
+    json = JSONObject()
+    json.set("device", device)
+  }
+  /// ID of the device to log out
+  public var device: String { json.get("device", or: "") }
+}
+
 /// Changes the caller's key directory. The server does not interpret key material: each value is at most 8,192
 /// bytes of printable ASCII.
 public struct KeysSetRequest: ParleyRequest {
@@ -5613,7 +5673,7 @@ public struct UserSetRequest: ParleyRequest {
   public var zone: String { json.get("zone", or: "") }
   /// replaces the user's metadata; {} removes it
   public var metadata: JSONObject { json.get("metadata", or: [:]) }
-  /// marks the user as a guest; password logins then give only a guest's rights
+  /// marks the user as a guest; every token then has only a guest's rights
   public var guest: Bool { json.get("guest", or: false) }
   /// removes the mark; in JSON, `guest` set to false does the same
   public var noGuest: Bool { json.get("no_guest", or: false) }
@@ -5625,12 +5685,19 @@ public struct UserRevokeRequest: ParleyRequest {
   public var type: String { "user.revoke" }
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(user: String? = nil, device: String? = nil, jti: String? = nil, loggedOutMs: Int? = nil) {
+  public init(
+    user: String? = nil,
+    device: String? = nil,
+    jti: String? = nil,
+    loggedOutMs: Int? = nil,
+    untilMs: Int? = nil
+  ) {
     json = JSONObject()
     json.set("user", user)
     json.set("device", device)
     json.set("jti", jti)
     json.set("logged_out_ms", loggedOutMs)
+    json.set("until_ms", untilMs)
   }
   public var user: String { json.get("user", or: "") }
   /// revokes only the tokens for this device ID, and the latest token that the device has used
@@ -5639,6 +5706,8 @@ public struct UserRevokeRequest: ParleyRequest {
   public var jti: String { json.get("jti", or: "") }
   /// repeats a logout of this time after a restore: the revoked tokens that were issued by then get `logged_out`
   public var loggedOutMs: Int { json.get("logged_out_ms", or: 0) }
+  /// with `jti`: the token's expiry time, after which the revocation no longer counts toward the user's limit
+  public var untilMs: Int { json.get("until_ms", or: 0) }
 }
 
 /// Bans a user from the tenant, or lifts the ban. A new ban replaces the previous one.
@@ -5834,15 +5903,21 @@ public struct TenantSuspendRequest: ParleyRequest {
   public var type: String { "tenant.suspend" }
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(off: Bool? = nil, erasing: Bool? = nil) {
+  public init(off: Bool? = nil, erasing: Bool? = nil, close: Bool? = nil, reopen: Bool? = nil) {
     json = JSONObject()
     json.set("off", off)
     json.set("erasing", erasing)
+    json.set("close", close)
+    json.set("reopen", reopen)
   }
   /// lifts the suspension
   public var off: Bool { json.get("off", or: false) }
   /// sets or lifts the separate suspension of an erasure, and leaves `suspended` unchanged
   public var erasing: Bool { json.get("erasing", or: false) }
+  /// ends an erasure: replaces `erasing` with `erased`; needs the permission `erase`
+  public var close: Bool { json.get("close", or: false) }
+  /// replaces `erased` with `suspended`, to copy the tenant back from a backup; needs the permission `erase`
+  public var reopen: Bool { json.get("reopen", or: false) }
 }
 
 /// Looks up at most 200 users and returns the profiles of those who are registered. Requires the server setting
@@ -6117,7 +6192,8 @@ public struct ChatBanRequest: ParleyRequest {
     untilMs: Int? = nil,
     mute: Bool? = nil,
     off: Bool? = nil,
-    deleteMessages: Bool? = nil
+    deleteMessages: Bool? = nil,
+    banId: String? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -6127,6 +6203,7 @@ public struct ChatBanRequest: ParleyRequest {
     json.set("mute", mute)
     json.set("off", off)
     json.set("delete_messages", deleteMessages)
+    json.set("ban_id", banId)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
@@ -6139,6 +6216,9 @@ public struct ChatBanRequest: ParleyRequest {
   public var off: Bool { json.get("off", or: false) }
   /// also deletes the user's messages in this chat
   public var deleteMessages: Bool { json.get("delete_messages", or: false) }
+  /// With `delete_messages`: the `client_msg_id` of the caller's earlier ban with the same other fields. The request
+  /// then only deletes what the user sent before that ban.
+  public var banId: String { json.get("ban_id", or: "") }
 }
 
 /// Lists a chat's bans and mutes, sorted by user ID. limit is 1..200, default 200.
