@@ -15,7 +15,7 @@ async function* commands() {
 
 const [mode, url, user, token, file] = process.argv.slice(2);
 if (mode === 'live') {
-  const fetchToken = ({ rejected } = {}) => (rejected && process.env.PARLEY_FRESH_TOKEN) || token;
+  const fetchToken = ({ rejected = false } = {}) => (rejected && process.env.PARLEY_FRESH_TOKEN) || token;
   const client = new Client({ url, user, token: fetchToken, file, ...(process.env.PARLEY_THREADS && { threads }) });
   const app = new App(client, (effect) => print([effect]));
   await app.started;
