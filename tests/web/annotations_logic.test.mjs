@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_RULES } from '../../web/client/chats.js';
 import { canClick, cardOf, clickReply, unansweredClicks } from '../../web/client/view/annotations.js';
+import { arrivalText } from '../../web/client/view/arrivals.js';
 import { previewOf } from '../../web/client/view/chat_list.js';
 import { isRead, linesOf } from '../../web/client/view/lines.js';
 import { isEdited, isTextWithheld } from '../../web/client/view/media/metadata.js';
@@ -64,6 +65,7 @@ test('a preview has the translation, and names an agent even where it omits the 
   const preview = (last) => previewOf(READER, { kind: 'direct' }, '', last);
   assert.deepEqual(preview(GERMAN), { text: 'See you' });
   assert.deepEqual(preview({ ...GERMAN, via: 'Calendar' }), { text: 'See you', sender: 'Bob (via Calendar)' });
+  assert.equal(arrivalText(READER, { ...GERMAN, via: 'Calendar' }), 'Bob (via Calendar): See you');
 });
 
 test('a draft hides the last message only where the user can write', () => {

@@ -17,7 +17,7 @@ function announce(model, message) {
   const region = model.dom.byId('arrivals');
   const isShown = !model.staysInThread(message) || message.thread === openRoot(model);
   if (!region || !isShown || !model.isOnScreen || document.hidden) return;
-  const text = arrivalText(message, model.names, model.me);
+  const text = arrivalText(model, message);
   if (region.ariaNotify) return region.ariaNotify(text);
   const line = Object.assign(document.createElement('p'), { textContent: text });
   region.append(line);

@@ -1,14 +1,16 @@
 // Selects the messages that a screen reader announces: those that arrive while their list is shown. A streamed message is
 // announced once, at its end.
 import { isFromBlocked } from './blocked.js';
-import { authorLabel, describe } from './format.js';
+import { shownOf } from './shown.js';
 
 /** @typedef {import('../index.js').Client & {clockSkewMs?: number}} Client */
 /** @typedef {import('../index.js').Message} Message */
 
-/** @param {Message} message @param {import('./types.js').NameLookup} names @param {string} me */
-export const arrivalText = (message, names, me) =>
-  `${authorLabel(names, me, message)}: ${describe(message, names, me)}`;
+/** @param {Parameters<typeof shownOf>[0]} viewer @param {Message} message */
+export function arrivalText(viewer, message) {
+  const { author, text } = shownOf(viewer, message);
+  return `${author}: ${text}`;
+}
 
 export class Arrivals {
   /** @type {Map<number, boolean>} The seq of each stream -> true while it is open. */

@@ -170,7 +170,8 @@ export function useArrivals({ chat, thread }, messages, isWatched) {
     const started = new Arrivals(client, id, (message) => {
       const isHere = thread ? message.thread === thread : !(message.threadOnly && client.threadsEnabled);
       if (!isHere || message.silent) return;
-      AccessibilityInfo.announceForAccessibility(arrivalText(message, directoryOf(client).snapshot(), client.user));
+      const viewer = { client, me: client.user, names: directoryOf(client).snapshot() };
+      AccessibilityInfo.announceForAccessibility(arrivalText(viewer, message));
     });
     arrivals.current = started;
     return () => started.stop();
