@@ -1,6 +1,7 @@
 // Unit tests of the UI state, without a browser: timeline, drafts, names, unread counts and date formatting.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { LocalPreviews, PREVIEWS_MAX } from '../../web/app/media/previews.js';
 import { Drafts } from '../../web/app/drafts.js';
 import { daysOf, linesOf } from '../../web/client/view/lines.js';
@@ -196,6 +197,24 @@ test('a chat opens with its newest page if the first unread message does not loa
   client.history = (chat, where) => (where.around ? new Promise(() => {}) : history(chat, where));
   await model.open('g');
   assert.deepEqual([model.timeline.last, model.isMoving], [1000, false]);
+});
+
+test('on a slow device, a chat opens at its first unread message even if a smaller response overtakes it', async () => {
+  const { model } = modelWith(1, 1000);
+  const { client } = model;
+  const { history } = client;
+  const { promise: overtaken, resolve } = Promise.withResolvers();
+  Object.assign(client.chat('g'), { readSeq: 10, unread: 990 });
+  client.history = async (chat, where) => {
+    if (where.around) await overtaken;
+    if (where.limit === 1) {
+      await sleep(100);
+      setTimeout(resolve, 10);
+    }
+    return history(chat, where);
+  };
+  await model.open('g');
+  assert.ok(model.timeline.find(11));
 });
 
 test('the read position advances only while no unread message lies above the screen', () => {

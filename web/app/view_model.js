@@ -583,8 +583,8 @@ export class Model {
 
   /**
    * Shows the newest page instead if the device is offline, or if the old messages are late because their cold store is
-   * down. A request for the newest message then overtakes them. On a connection that is merely slow, the responses keep
-   * their order.
+   * down. A request for the newest message then overtakes them. On a slow connection or device it can do so too,
+   * because it is smaller. The old messages therefore get as much time again as that request took.
    * @param {number} around
    */
   async #loadAroundOrNewest(around) {
@@ -594,8 +594,10 @@ export class Model {
     const delay = (/** @type {number} */ ms) => new Promise((done) => setTimeout(done, ms));
     await Promise.race([loading, delay(START_MS)]);
     if (isLacking() && timeline.isLoading) {
+      const startMs = performance.now();
       const probe = fullHistory(client, openId, { limit: 1, messagesOnly: true }); // always asks the server
-      await Promise.race([loading, probe.catch(() => loading), delay(STALLED_MS)]);
+      const overtaken = probe.then(() => delay(performance.now() - startMs)).catch(() => loading);
+      await Promise.race([loading, overtaken, delay(STALLED_MS)]);
     }
     if (!isLacking()) return;
     this.timeline = new Timeline(this.isCollapsed);
