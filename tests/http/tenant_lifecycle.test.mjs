@@ -28,7 +28,7 @@ plan
         recreate_chats = on
     empty
 `;
-let server, backend, config, customerKey;
+let server, backend, config, familyKey, customerKey;
 
 before(async () => {
   const settings = { CLUSTER_TENANTS: 'default org-*', CLUSTER_ACCOUNTS: 'known', MEDIA_FREE_MIN_MIB: 1 };
@@ -36,10 +36,10 @@ before(async () => {
   config = join(server.data, 'cluster.conf');
   appendFileSync(config, SECTIONS);
   const rights = 'read,send,manage,as,users,erase,admin';
-  const key = server.command('key', 'make', 'backend', '--tenant', 'org-*', '--rights', rights);
+  familyKey = server.command('key', 'make', 'backend', '--tenant', 'org-*', '--rights', rights);
   customerKey = server.command('key', 'make', 'customer', '--tenant', 'org-own', '--rights', rights);
   await server.restart();
-  backend = new Backend({ url: server.url, key });
+  backend = new Backend({ url: server.url, key: familyKey });
 });
 after(() => server.stop());
 
@@ -156,6 +156,38 @@ test('an erased name stays closed to tokens and keys, until the command reopens 
   await server.logged('action=tenant-reopen on=org-gone result=done');
   await untilResult('chats', () => unused.call('chats'));
   await create();
+});
+
+test('lifting `erasing` closes the name only if the erasure has left no chat and no user', async () => {
+  const tenant = backend.tenant('org-lifted');
+  async function isClosedAfter(step) {
+    await tenant.call('tenant.suspend', { erasing: true });
+    await step();
+    const { erasing, erased = false } = await tenant.call('tenant.suspend', { erasing: true, off: true });
+    assert.equal(erasing, undefined);
+    return erased;
+  }
+  async function erase(user) {
+    await tenant.call('user.erase', { user });
+    await server.until(`${user} is erased`, async () => (await tenant.call('user.erased', { user })).done);
+  }
+  assert.equal(await isClosedAfter(() => {}), false, 'a new tenant');
+  for (const user of ['ann', 'bob']) await tenant.call('user.set', { user, name: user });
+  assert.equal(await isClosedAfter(() => erase('ann')), false, 'a user is left');
+  const { chat } = await tenant.call('chat.create', { name: 'Last' });
+  assert.equal(await isClosedAfter(() => erase('bob')), false, 'a chat is left');
+  await tenant.call('chat.delete', { chat });
+  assert.equal((await tenant.call('tenant.suspend', { erasing: true, off: true })).erased, undefined, 'no erasure');
+  assert.equal(await isClosedAfter(() => {}), true);
+});
+
+test(`an erasure by the SDK of ${PREVIOUS.release} closes the name`, needs(PREVIOUS.commit), async () => {
+  const old = await import(join(oldClient(PREVIOUS.commit), 'server/index.js'));
+  const tenant = backend.tenant('org-old-sdk');
+  await tenant.call('user.set', { user: 'ann', name: 'Ann' });
+  await tenant.call('chat.create', { name: 'Team', members: ['ann'] });
+  await new old.Backend({ url: server.url, key: familyKey }).eraseTenant('org-old-sdk', { confirm: true });
+  assert.deepEqual(await tenant.call('tenant.get'), { type: 'tenant.state', erased: true });
 });
 
 test("a tenant's erasure erases the app user at once, without app_user", async () => {
