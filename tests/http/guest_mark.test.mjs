@@ -6,8 +6,10 @@ import { once } from 'node:events';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
+import { BaseClient } from '../../web/client/client.js';
 import { Client } from '../../web/client/node.js';
 import { Backend } from '../../web/client/server/index.js';
+import { openPoll } from '../../web/client/transport/poll.js';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { logIn } from '../lib/login.mjs';
 import { slotOf } from '../lib/slots.mjs';
@@ -113,19 +115,28 @@ test("the backend's mark restricts every token of a user on any shard, and no lo
   }
 });
 
-test("an open session follows the backend's mark, with the same token", async (t) => {
-  const token = cluster.token('pat');
-  const client = new Client({ url, user: 'pat', token: () => token, file: null });
-  t.after(() => client.close());
-  await client.connect();
-  const hasReconnected = (guest) => client.connection.live && Boolean(client.connection.server.guest) === guest;
-  await mark(['pat']);
-  await until('the client is a guest', () => hasReconnected(true));
-  await assert.rejects(client.searchUsers('Ann'), { name: 'denied' });
-  await backend.call('user.set', { user: 'pat', guest: false });
-  await until('the client has full rights', () => hasReconnected(false));
-  await client.searchUsers('Ann');
-});
+class PollingClient extends BaseClient {
+  constructor(options) {
+    super(options, { ...Client.platform, open: openPoll });
+  }
+}
+
+for (const [transport, Class] of Object.entries({ WebSocket: Client, polling: PollingClient })) {
+  test(`an open ${transport} session follows the backend's mark, with the same token`, async (t) => {
+    const user = `pat-${transport}`;
+    const token = cluster.token(user);
+    const client = new Class({ url, user, token: () => token, file: null });
+    t.after(() => client.close());
+    await client.connect();
+    const hasReconnected = (guest) => client.connection.live && Boolean(client.connection.server.guest) === guest;
+    await mark([user]);
+    await until('the client is a guest', () => hasReconnected(true));
+    await assert.rejects(client.searchUsers('Ann'), { name: 'denied' });
+    await backend.call('user.set', { user, guest: false });
+    await until('the client has full rights', () => hasReconnected(false));
+    await client.searchUsers('Ann');
+  });
+}
 
 test("the removal of the mark gives a guest's token no rights", async () => {
   const user = 'max';
