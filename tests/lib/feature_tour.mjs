@@ -188,11 +188,11 @@ export async function tourFeatures(cluster, phase) {
   execFileSync(cluster.binary, ['revoke', '--user', traveller, '--device', 'phone', '--data', cluster.data]);
 
   // A revocation states an expiry and is repeated. The next one evicts the key devices. A logout then marks a device.
-  const revoke = (...args) => execFileSync(cluster.binary, ['revoke', '--user', ...args, '--data', cluster.data]);
+  const revoke = (...args) => command(cluster, 'revoke', '--user', ...args); // only this version sends the expiry
   const leaver = `leaver|${phase}`;
   await call(leaver, 'keys.set', { put: [{ id: 'phone', keys: 'keys' }] }, { device: 'phone' });
-  for (let i = 0; i < 2; i++) revoke(leaver, '--token', 'parley-exp-4102444800-agent');
-  revoke(leaver);
+  for (let i = 0; i < 2; i++) await revoke(leaver, '--token', 'parley-exp-4102444800-agent');
+  await revoke(leaver);
   const fresh = () => ({ jti: randomUUID(), iat: Date.now() / 1000 + 30 });
   for (let i = 0; i < 2; i++) {
     (await logIn(cluster, cluster.token(leaver, fresh()), 'phone')).close();
