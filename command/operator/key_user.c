@@ -13,58 +13,71 @@
 #include "command/operator/report_names.h"
 #include "mesh/os/loop.h"
 
+#define RETRY_MS 300
+
 typedef struct search {
     cmd_user u;
     const edge_api_keys *keys;
     const char *user; /* without the tenant */
 } search;
 
-static bool fail_unknown(const search *s)
-{
-    cmd_args_fail("cannot check whether a person has the ID %s; try again, or pass --app if you are sure that none has",
-                  s->user);
-    return false;
-}
+typedef enum finding { ID_FREE, ID_IN_USE, ID_UNKNOWN } finding;
 
-static bool check_tenant(search *s, const char *tenant)
+/* Prints the error for ID_IN_USE. */
+static finding check_tenant(search *s, const char *tenant)
 {
     mesh_qid id;
     if (mesh_qid_make(tenant, s->user, &id) != MESH_OK || edge_api_keys_reserve_user(s->keys, id.s)) {
-        return true;
+        return ID_FREE;
     }
     json_t *description = json_object();
     const bool is_known = cmd_report_names_describe(&s->u, id.s, description);
     const bool exists = json_is_true(json_object_get(description, "exists"));
     json_decref(description);
-    if (!is_known) {
-        return fail_unknown(s);
+    if (!exists) {
+        return is_known ? ID_FREE : ID_UNKNOWN;
     }
-    if (exists) {
-        cmd_args_fail("the ID %s is in use in tenant %s. The key would get that user's chats, and lock the user out. "
-                      "Choose another --user, or pass --app if this is your bot. To act for a person, use `as`.",
-                      s->user, tenant);
-    }
-    return !exists;
+    cmd_args_fail("the ID %s is in use in tenant %s. The key would get that user's chats, and lock the user out. "
+                  "Choose another --user, or pass --app if this is your bot. To act for a person, use `as`.",
+                  s->user, tenant);
+    return ID_IN_USE;
 }
 
-static bool check_family(search *s, const char *family)
+static finding check_family(search *s, const char *family)
 {
     char after[MESH_TENANT_MAX + 1] = "";
-    bool ok = true;
+    finding found = ID_FREE;
     do {
         json_t *page = json_object();
         if (cmd_directory_tenants(&s->u, family, "", after, page) != FAULT_NONE) {
-            ok = fail_unknown(s);
+            found = ID_UNKNOWN;
         }
         const json_t *items = json_object_get(page, "items");
-        for (size_t i = 0; ok && i < json_array_size(items); i++) {
-            ok = check_tenant(s, json_string_value(json_object_get(json_array_get(items, i), "id")));
+        for (size_t i = 0; found == ID_FREE && i < json_array_size(items); i++) {
+            found = check_tenant(s, json_string_value(json_object_get(json_array_get(items, i), "id")));
         }
         const char *next = json_string_value(json_object_get(page, "next"));
         (void)snprintf(after, sizeof after, "%s", next != NULL ? next : "");
         json_decref(page);
-    } while (ok && after[0] != '\0');
-    return ok;
+    } while (found == ID_FREE && after[0] != '\0');
+    return found;
+}
+
+/* Waits for a cluster that has just started. It may still lack a leader, or the index that lists its tenants. */
+static bool check_patiently(search *s, const char *tenant)
+{
+    const mesh_ms end = mesh_clock_now().mono + s->u.timeout_ms;
+    while (mesh_clock_now().mono < end && !mesh_loop_stopping()) {
+        const finding found = mesh_tenant_is_family(tenant) ? check_family(s, tenant) : check_tenant(s, tenant);
+        if (found != ID_UNKNOWN) {
+            return found == ID_FREE;
+        }
+        cmd_operator_sleep(s->u.cluster.op, RETRY_MS);
+        cmd_cluster_poll(&s->u.cluster);
+    }
+    cmd_args_fail("cannot check whether a person has the ID %s; try again, or pass --app if you are sure that none has",
+                  s->user);
+    return false;
 }
 
 /* Returns true if the ID is reserved in all of the tenant or family already, as in a rotation. */
@@ -119,14 +132,8 @@ bool cmd_key_user_check_free(const char *dir, const mesh_conf *conf, const edge_
         return warn_unchecked(user);
     }
     cmd_cluster_poll(&s.u.cluster);
-    bool ok;
-    if (mesh_loop_stopping()) {
-        ok = fail_unknown(&s);
-    } else if (cmd_view_level(s.u.cluster.view) == 0) {
-        ok = warn_unchecked(user);
-    } else {
-        ok = mesh_tenant_is_family(tenant) ? check_family(&s, tenant) : check_tenant(&s, tenant);
-    }
+    const bool is_down = cmd_view_level(s.u.cluster.view) == 0 && !mesh_loop_stopping();
+    const bool ok = is_down ? warn_unchecked(user) : check_patiently(&s, tenant);
     cmd_cluster_close(&s.u.cluster);
     return ok;
 }

@@ -252,6 +252,8 @@ test('`key make --user` refuses an ID that is in use, but works for a rotation, 
   const own = await startServer({ settings: { CLUSTER_TENANTS: 'default org-*' } });
   t.after(() => own.stop());
   const make = (name, user, ...args) => own.command('key', 'make', name, '--rights', 'send', '--user', user, ...args);
+  make('early', 'early-bot', '--tenant', 'org-*'); // the server may not have indexed its tenants yet
+  own.command('key', 'revoke', 'early');
   const ann = own.token('ann', { tenant: 'org-2' });
   const send = async (token, to) => (await own.call(token, 'send', { to, client_msg_id: to, body: 'hi' })).status;
   await own.call(ann, 'profile', { name: 'Ann' });
