@@ -21,7 +21,7 @@ before(async () => {
 
 after(() => server.stop());
 
-const HAS_ID = ['send', 'chat.create', 'chat.add', 'chat.rules', 'chat.join', 'chat.ban'];
+const HAS_ID = ['send', 'chat.create', 'chat.add', 'chat.role', 'chat.rules', 'chat.join', 'chat.ban'];
 
 async function call(user, type, fields) {
   const body = { ...(HAS_ID.includes(type) && { client_msg_id: randomUUID() }), ...fields };
