@@ -136,7 +136,7 @@ static Client__ThreadState thread_due(const model *m, const model_chat *chat, si
         const model_entry *e = &chat->entries[seq];
         if (is_counted(chat, seq, root) && !e->deleted_seq && !(e->hidden & MODEL_BIT(user))) {
             due.unread++;
-            due.mentions += (e->mentions & MODEL_BIT(user)) != 0;
+            due.mentions += (e->mentions & MODEL_BIT(user)) && e->sender != user;
         }
     }
     return due;
