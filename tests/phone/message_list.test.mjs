@@ -332,6 +332,15 @@ test('a stream that began before the chat opened is announced once, at its end',
   assert.deepEqual(phone.announcements, ['bob: Once upon', 'bob: Done']);
 });
 
+test('without threads, a reply in a thread arrives as a silent message, and is announced', async (t) => {
+  const { phone, chat, seqs } = await groupWith(t, 'mia', 1, { client: {} });
+  await show(phone, { chat }, message('Note 1'));
+  await world.bob.replyInThread({ chat, thread: seqs[1], body: 'Aside' });
+  await phone.see(message('Aside'));
+  assert.equal((await chatOn(phone, chat)).last.silent, true);
+  assert.deepEqual(phone.announcements, ['bob: Aside']);
+});
+
 test('a quote leads to its message, loaded or not, and `around` opens there', async (t) => {
   const { phone, chat, seqs } = await groupWith(t, 'eve', 150);
   await world.bob.send({ chat, body: 'Far', replyTo: seqs[10] });

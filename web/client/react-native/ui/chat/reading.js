@@ -169,7 +169,7 @@ export function useArrivals({ chat, thread }, messages, isWatched) {
     if (!id || !isWatched) return;
     const started = new Arrivals(client, id, (message) => {
       const isHere = thread ? message.thread === thread : !(message.threadOnly && client.threadsEnabled);
-      if (!isHere || message.silent) return;
+      if (!isHere) return;
       const viewer = { client, me: client.user, names: directoryOf(client).snapshot() };
       AccessibilityInfo.announceForAccessibility(arrivalText(viewer, message));
     });
