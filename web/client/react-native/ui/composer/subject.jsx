@@ -67,7 +67,8 @@ function Change({ message, rejected, onShow, onCancel }) {
   const t = useTexts();
   const title = message ? t.editMessage : t.writeAgain;
   useAnnouncement(title);
-  const text = message ? textOf(message, true) : problemOf(rejected?.error ?? '');
+  const note = rejected?.error ? problemOf(rejected.error) : t.draftReturns;
+  const text = message ? textOf(message, true) : note;
   const show = message && (() => onShow(message.seq));
   return <Strip icon="edit" title={title} text={text} onPress={show} onCancel={onCancel} />;
 }
