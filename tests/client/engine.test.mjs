@@ -729,6 +729,21 @@ test('a message that was written offline can be cancelled after a restart, until
   assert.equal(await cancelAfterRestart('second'), false);
 });
 
+test('cancelling a ban also cancels its deletion, which waits for a forward', async () => {
+  const { world, server, bob, restart, cancelAfterRestart } = await beginWithoutResponses();
+  const write = (type, fields, id) => void bob.engine.write(type, fields, id).catch(() => {});
+  const queuedTypes = async () => (await world.during(bob.rows.range('o/', 'o0'))).map(({ type }) => type);
+  goDown(server);
+  await world.run(1000);
+  write('send', { chat: 'd:ann.bob', forward: { chat: 'g:team', seq: 4 } }, 'forward');
+  write('chat.ban', { chat: 'g:team', user: 'ann', deleteMessages: true }, 'ban');
+  await world.run(1000);
+  assert.deepEqual(await queuedTypes(), ['send', 'chat.ban', 'chat.ban']);
+  assert.equal(await cancelAfterRestart('ban'), true);
+  await restart();
+  assert.deepEqual(await queuedTypes(), ['send']);
+});
+
 plainTest('a message that release 1.5.0 has stored cannot be cancelled', async () => {
   const { world, bob, cancelAfterRestart } = await beginWithoutResponses();
   const item = { id: 'old', n: 1, type: 'send', fields: { chat: 'd:ann.bob', body: 'old' }, atMs: 1 };

@@ -849,13 +849,14 @@ export class Mutations {
       });
       return !this.#isClosed && this.cancel(id);
     }
-    this.outbox.remove(item);
+    const ended = [item, ...this.items.filter(({ fields }) => fields.banId === id)]; // see #splitBan()
+    for (const one of ended) this.outbox.remove(one);
     // A write to memory cannot fail. Listeners that keep copies must not take the item for lost in the meantime.
     if (storageError) emit('cancelled', { id });
     // close() must not reject this promise, because the Client would then repeat a request that is cancelled.
     const result = this.#takeResult(item);
     try {
-      await persistOrRepeat({ put: this.#endRows(item) });
+      await persistOrRepeat({ put: ended.flatMap((one) => this.#endRows(one)) });
     } catch (error) {
       result?.fail(/** @type {Error} */ (error));
       throw error;
