@@ -55,7 +55,8 @@ async function newChat(user) {
 async function begin(t, user) {
   const chat = await newChat(user);
   let quota;
-  const { page, context } = await login(user, user, { serviceWorkers: 'allow', bypassCSP: true }, async (page) => {
+  const options = { serviceWorkers: 'allow', bypassCSP: true, reducedMotion: 'reduce' }; // spinners cost much CPU time
+  const { page, context } = await login(user, user, options, async (page) => {
     quota = await limitQuota(await page.context().newPage(), base, 3 * ORDERED_BYTES);
     await page.bringToFront();
   });
@@ -604,10 +605,43 @@ test('elements keep the order after a navigation, and their chat list shows the 
   await page.goto('about:blank');
   await setOnline(true);
   await embed('parley-chat-list');
-  await caller('dan-peer')('send', { chat, body: 'Still there?' });
-  await page.locator('.chats .preview', { hasText: 'Still there?' }).waitFor();
-  await embed('parley-chat-list', 'parley-chat');
   await receives(['one', 'two', 'three', 'four']);
+});
+
+test('a chat list sends what a closed tab has left, and leaves a failed upload to the next chat', async (t) => {
+  const { chat, receives } = await newChat('dora');
+  const context = await browser.newContext({ bypassCSP: true });
+  t.after(() => context.close());
+  async function openTab(tag) {
+    const page = await context.newPage();
+    await page.goto(`${base}/lit/LICENSE.txt`);
+    await page.evaluate(
+      async ([token, chat, tag]) => {
+        await import('/ui/index.js');
+        document.body.replaceChildren(Object.assign(document.createElement(tag), { token, chat }));
+      },
+      [token('dora'), chat, tag],
+    );
+    await page.locator('#attach, .chats .preview').waitFor();
+    return page;
+  }
+  const list = await openTab('parley-chat-list');
+  await list.locator('parley-chat-list').evaluate(({ client }) => {
+    const upload = client.upload.bind(client);
+    const denied = Object.assign(new Error('denied'), { name: 'denied' });
+    client.upload = (where, file, options) => (file.size === 1 ? Promise.reject(denied) : upload(where, file, options));
+  });
+  const page = await openTab('parley-chat');
+  await page.locator('parley-chat').evaluate(({ client }) => void (client.upload = () => new Promise(() => {})));
+  await sendFile(page, 'failed', 1);
+  await sendFile(page, 'file');
+  await sendText(page, 'text');
+  await isStored(page);
+  await page.close();
+  await receives(['file', 'text']);
+  await openTab('parley-chat');
+  await receives(['file', 'text', 'failed']);
+  await until('nothing is left', async () => (await storedKeys(list)).length === 0);
 });
 
 // ---- waiting messages ----

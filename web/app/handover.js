@@ -31,5 +31,13 @@ export function hold(key) {
  */
 export async function whenReleased(model, key, run) {
   await locks.request(key, { signal: model.signal }, async () => {}).catch(() => {});
-  model.after(RELOAD_MS, run);
+  afterHandoverDelay(model, run);
+}
+
+/**
+ * A chat list waits longer, so that a chat gets the message if there is one.
+ * @param {import('./view_model.js').Model} model @param {() => unknown} run
+ */
+export function afterHandoverDelay(model, run) {
+  model.after(model.showsMessages ? RELOAD_MS : 2 * RELOAD_MS, run);
 }

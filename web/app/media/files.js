@@ -11,6 +11,7 @@ import {
   resumeAddressed,
 } from '../first_messages.js';
 import { offerFocus } from '../focus.js';
+import { afterHandoverDelay } from '../handover.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { sanitizeName } from '../../client/view/names.js';
@@ -56,6 +57,7 @@ class State {
   limits = { fileBytes: 0, fileTypes: '' };
   /** @type {Promise<void> | null} */
   reading = null;
+  isTakingOver = false;
   listed = ''; // what the page's chat lists show of this model's messages
 }
 
@@ -314,6 +316,7 @@ export function startFiles(model) {
     for (const upload of model.state(State).uploads) discardUpload(model, upload);
   };
   model.onClose(() => {
+    if (!model.showsMessages) return leaveUploads(model, model.state(State).uploads);
     // The login of another tenant must not delete them.
     if (isRefused(model.client)) for (const { end } of model.state(State).uploads) end?.(true);
     discardAll();
@@ -324,13 +327,41 @@ export function startFiles(model) {
   if (model.isPersistent) keepLimits(model);
   if (model.showsMessages) {
     model.onChange(() => updateLists(model));
-    model.onClose(() => updateLists(model));
-    if (model.isPersistent) keptUploads(model).resume((message, files) => resume(model, message, files));
-    resumeAddressed(model, (message, files) => resumeFirst(model, message, files));
-    if (model.isPersistent) followOtherTabs(model, (message, files) => resumeFirst(model, message, files));
+    model.onClose(() => {
+      updateLists(model);
+      for (const other of model.siblings) if (!other.showsMessages) takeOverIfAlone(other);
+    });
+    takeOver(model);
+  } else {
+    if (countFirstMessages(model.owner) === 0) model.unsent.resume(); // no message waits for an upload
+    takeOverIfAlone(model);
   }
-  // A chat list continues no uploads, so it must not send the messages that wait for one.
-  if (model.showsMessages || countFirstMessages(model.owner) === 0) model.unsent.resume();
+}
+
+/** Sends the messages that other pages have left, or leave later. @param {Model} model */
+function takeOver(model) {
+  model.state(State).isTakingOver = true;
+  if (model.isPersistent) keptUploads(model).resume((message, files) => resume(model, message, files));
+  resumeAddressed(model, (message, files) => resumeFirst(model, message, files));
+  if (model.isPersistent) followOtherTabs(model, (message, files) => resumeFirst(model, message, files));
+  model.unsent.resume();
+}
+
+/** A chat list leaves the uploads to a chat in its page, because only a chat shows their controls. @param {Model} list */
+function takeOverIfAlone(list) {
+  afterHandoverDelay(list, () => {
+    const hasChat = [...list.siblings].some(({ showsMessages }) => showsMessages);
+    if (!hasChat && !list.state(State).isTakingOver) takeOver(list);
+  });
+}
+
+/** Stops uploads, but keeps them stored and in their places for another page. @param {Model} model @param {Upload[]} uploads */
+function leaveUploads(model, uploads) {
+  for (const upload of uploads) {
+    upload.control.abort();
+    upload.end?.(true);
+    drop(model, upload);
+  }
 }
 
 /** Stores the server's limits, so that a page that starts offline can accept files. @param {Model} model */
@@ -435,7 +466,7 @@ export async function uploadAndSend(model, id, fields, files, isKept = false) {
   const keep = () => model.isPersistent && keptUploads(model).keep(upload.message, files, () => endOf(upload));
   if (!isKept) keep();
   const isSent = await run(model, upload);
-  if (isKept && upload.item.error) keep();
+  if (isKept && upload.item.error && model.showsMessages) keep();
   return isSent;
 }
 
@@ -460,6 +491,7 @@ async function resumeFirst(model, message, files) {
     return true;
   }
   const isSent = await (files.length > 0 ? uploadAndSend(model, id, fields, files, true) : model.send(id, fields));
+  if (isSent === undefined && !model.showsMessages) return false; // the list has left the upload
   return Boolean(isSent) || !model.signal.aborted;
 }
 
@@ -498,6 +530,7 @@ function fail(model, upload, { name, message, code, restriction }) {
   upload.item = { ...upload.item, error: { name, message, code, restriction } };
   if (name === 'banned') upload.message.ban = { name, message, code }; // a reload after the ban must not send it
   setPassable(model, upload, true);
+  if (!model.showsMessages) leaveUploads(model, [upload]); // only a chat can offer a retry
   model.changed();
 }
 
