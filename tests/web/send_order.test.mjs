@@ -12,6 +12,7 @@ import {
   choose,
   confirm,
   confirmed,
+  enterPerson,
   login,
   openChat,
   pick,
@@ -664,10 +665,8 @@ test('an unsent forward, first message and group are listed with their content, 
   await row('Regret').click();
   await confirm(page);
   await row('Regret').waitFor({ state: 'detached' });
-  await page.evaluate(async () => {
-    const { model } = await import('/app/model.js');
-    (await import('/app/open.js')).openUnknownUser(model, 'wyn-friend');
-  });
+  await enterPerson(page, 'wyn-friend');
+  await confirm(page);
   await sendText(page, 'first words');
   await sendFile(page, 'first file');
   await isStored(page);
@@ -693,6 +692,7 @@ test("an element's list opens the chat of an unsent first message", async (t) =>
   const { chat } = await newChat('xan');
   const { page, embed } = await site(t, 'xan');
   await embed({ id: 'chat', chat });
+  await bubble(page, 'Hello').waitFor();
   await setOnline(false);
   await page.evaluate((token) => {
     const list = Object.assign(document.createElement('parley-chat-list'), { token });
