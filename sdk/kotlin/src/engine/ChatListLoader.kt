@@ -93,8 +93,12 @@ internal class ChatListLoader(
             for (summary in page.chats) {
                 val chat = cache.record(summary.chat)
                 val (revision, applied) = before[chat] ?: (0 to 0L)
-                if (chat.revision != revision || (chat.listed && !chat.outdated)) continue
-                chat.applySummary(summary, isBehind = chat.applied != applied)
+                if (chat.listed && !chat.outdated) continue
+                if (chat.revision == revision) {
+                    chat.applySummary(summary, isBehind = chat.applied != applied)
+                } else {
+                    chat.applyObsolete(summary)
+                }
             }
             done(page)
         }

@@ -3,6 +3,7 @@ package parley.engine
 import parley.*
 
 private const val BLOCK_RECHECKS = 5
+private val DETAILS = listOf("role", "member_count", "pinned", "rules", "picture", "metadata", "authors")
 
 /** A read position, and the number of messages up to it. */
 internal class ReadMark(val seq: Long, val count: Long)
@@ -251,10 +252,12 @@ internal class ChatRecord(
     }
 
     /** A text without a count is imported. */
+
+    /** A summary that is being fetched may still have a deleted message as a pin or as the avatar. */
     private fun isRare(entry: Message) = when (entry.kind) {
         EntryKind.TEXT -> entry.count == 0L
         EntryKind.EDITED, EntryKind.REACTED -> false
-        EntryKind.DELETED -> summary.picture?.seq == entry.refSeq || (readsLog && count > seen)
+        EntryKind.DELETED -> outdated || summary.picture?.seq == entry.refSeq || (readsLog && count > seen)
         else -> true
     }
 
@@ -338,6 +341,12 @@ internal class ChatRecord(
         applyReportedClear()
         applyLast(next, isBehind)
         if (rechecks > 0 || last?.stale == true) outdated = true
+    }
+
+    /** In a group that changes constantly, every summary is obsolete. Its details serve until the next one arrives. */
+    fun applyObsolete(next: ChatSummary) {
+        if (!followsInbox || next.kind != ChatKind.GROUP || next.channel || next.role == Role.NONE) return
+        patch(*DETAILS.map { it to next.json[it] }.toTypedArray())
     }
 
     private fun applyLast(next: ChatSummary, isBehind: Boolean) {

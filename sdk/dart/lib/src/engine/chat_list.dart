@@ -100,8 +100,12 @@ final class ChatListLoader {
       for (final summary in page.chats) {
         final chat = _cache.record(summary.chat);
         final (revision, applied) = before[chat] ?? (0, 0);
-        if (chat.revision != revision || (chat.listed && !chat.outdated)) continue;
-        chat.applySummary(summary, isBehind: chat.applied != applied);
+        if (chat.listed && !chat.outdated) continue;
+        if (chat.revision == revision) {
+          chat.applySummary(summary, isBehind: chat.applied != applied);
+        } else {
+          chat.applyObsolete(summary);
+        }
       }
       done(page);
     }

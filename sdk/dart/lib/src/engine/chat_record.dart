@@ -10,6 +10,7 @@ import 'overlay.dart';
 import 'timeline.dart';
 
 const _blockRechecks = 5;
+const _details = ['role', 'member_count', 'pinned', 'rules', 'picture', 'metadata', 'authors'];
 
 /// A read position, and the number of messages up to it.
 typedef ReadMark = ({int seq, int count});
@@ -293,7 +294,8 @@ final class ChatRecord {
   bool _isRare(Message entry) => switch (entry.kind) {
     EntryKind.text => entry.count == 0, // imported
     EntryKind.edited || EntryKind.reacted => false,
-    EntryKind.deleted => summary.picture?.seq == entry.refSeq || (readsLog && _count > _seen),
+    // A summary that is being fetched may still have the message as a pin or as the avatar.
+    EntryKind.deleted => outdated || summary.picture?.seq == entry.refSeq || (readsLog && _count > _seen),
     _ => true,
   };
 
@@ -382,6 +384,12 @@ final class ChatRecord {
     applyReportedClear();
     _applyLast(next, isBehind);
     if (_rechecks > 0 || last?.stale == true) outdated = true;
+  }
+
+  /// In a group that changes constantly, every summary is obsolete. Its details serve until the next one arrives.
+  void applyObsolete(ChatSummary next) {
+    if (!followsInbox || next.kind != ChatKind.group || next.channel || next.role == Role.none) return;
+    patch({for (final key in _details) key: next.json[key]});
   }
 
   void _applyLast(ChatSummary next, bool isBehind) {

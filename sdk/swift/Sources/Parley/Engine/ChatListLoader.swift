@@ -98,8 +98,12 @@ final class ChatListLoader {
       for summary in page.chats {
         let chat = cache.record(summary.chat)
         let (revision, applied) = before[chat] ?? (0, 0)
-        guard chat.revision == revision, !chat.listed || chat.outdated else { continue }
-        chat.apply(summary: summary, isBehind: chat.applied != applied)
+        if chat.listed, !chat.outdated { continue }
+        if chat.revision == revision {
+          chat.apply(summary: summary, isBehind: chat.applied != applied)
+        } else {
+          chat.apply(obsolete: summary)
+        }
       }
       done(page)
     }

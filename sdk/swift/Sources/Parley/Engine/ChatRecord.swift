@@ -1,4 +1,5 @@
 private let blockRechecks = 5
+private let details = ["role", "member_count", "pinned", "rules", "picture", "metadata", "authors"]
 
 /// A read position, and the number of messages up to it.
 typealias ReadMark = (seq: Int, count: Int)
@@ -301,6 +302,12 @@ final class ChatRecord: Unique {
     if rechecks > 0 || last?.isStale == true { outdated = true }
   }
 
+  /// In a group that changes constantly, every summary is obsolete. Its details serve until the next one arrives.
+  func apply(obsolete next: ChatSummary) {
+    guard followsInbox, next.kind == .group, !next.channel, next.role != .none else { return }
+    for key in details { patch([key: next.json[key]]) }
+  }
+
   /// `heads` omits a channel that a former member may not read, so the chat counts as one until a summary arrives.
   private func noteConversion() {
     if role == .none { patch(["channel": true]) }
@@ -324,7 +331,8 @@ final class ChatRecord: Unique {
     switch entry.kind {
     case .text: entry.count == 0  // imported
     case .edited, .reacted: false
-    case .deleted: summary.picture?.seq == entry.refSeq || (readsLog && count > seen)
+    // A summary that is being fetched may still have the message as a pin or as the avatar.
+    case .deleted: outdated || summary.picture?.seq == entry.refSeq || (readsLog && count > seen)
     default: true
     }
   }
