@@ -1,6 +1,6 @@
 // Settings > Devices: installing the app, and logging out this device or others.
 import { fetchLoginOptions } from '../accounts.js';
-import { describeDevice, loadOtherDevices, logoutQuestion } from '../../client/view/devices.js';
+import { formatMoment } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { logOutEverywhere } from '../login.js';
@@ -17,18 +17,26 @@ import { installer } from './start.js';
 let others = [];
 let hasAccounts = false; // a server without accounts cannot log out all devices at once
 
-/** Fetches the user's other devices. */
+/** A server lists no devices until its upgrade is finalized. @param {import('../../client/index.js').Client} client */
+async function loadOtherDevices(client) {
+  if (client.connection.server?.features?.includes('devices') === false) return [];
+  return (await client.devices()).filter(({ device }) => device !== client.connection.device);
+}
+
+/** Fetches the user's other devices, the most recently used first. */
 export async function loadDevices() {
   const [listed, { accounts }] = await Promise.all([loadOtherDevices(model.client), fetchLoginOptions()]);
   hasAccounts = Boolean(accounts);
   others = listed;
 }
 
-/** @param {Device} one */
-function deviceRow(one) {
-  const { name, detail, isPhone } = describeDevice(one);
-  const run = () => report(model, model.client.logOutDevice(one.device).then(loadDevices));
-  const ask = () => openConfirm(model, { ...logoutQuestion(one), isDanger: true }, run);
+/** The server knows the kind of a device only from its push registration. @param {Device} one */
+function deviceRow({ device, platform = 'none', usedMs }) {
+  const [name, detail] = [t.platforms[platform], t.lastUsed(formatMoment(usedMs))];
+  const isPhone = platform === 'apns' || platform === 'fcm';
+  const run = () => report(model, model.client.logOutDevice(device).then(loadDevices));
+  const text = `${name} (${detail}): ${t.logOutLoses}`; // names are not unique
+  const ask = () => openConfirm(model, { title: t.logOutDeviceAsk, text, action: t.logOut, isDanger: true }, run);
   return html`<li class="setting">${icon(isPhone ? 'smartphone' : 'monitor')}
     ${caption(name, detail)}${action(t.logOut, ask, true)}</li>`;
 }
