@@ -692,7 +692,6 @@ test("an element's list opens the chat of an unsent first message", async (t) =>
   const { chat } = await newChat('xan');
   const { page, embed } = await site(t, 'xan');
   await embed({ id: 'chat', chat });
-  await bubble(page, 'Hello').waitFor();
   await setOnline(false);
   await page.evaluate((token) => {
     const list = Object.assign(document.createElement('parley-chat-list'), { token });
@@ -703,6 +702,8 @@ test("an element's list opens the chat of an unsent first message", async (t) =>
   await page.locator('.chats button', { hasText: 'You: first words' }).click();
   await bubble(page, 'first words').waitFor();
   await page.locator('.chats button', { hasText: 'Hello' }).click();
+  await page.getByRole('heading', { name: 'Peer' }).waitFor();
+  await setOnline(true); // a page around the first unread message is not available offline
   await bubble(page, 'Hello').waitFor();
 });
 
