@@ -132,7 +132,11 @@ async function readAll(fixture, token, send) {
     token,
     reads.map(({ type, fields }) => ({ type, ...fields(fixture) })),
   );
-  return comparable(Object.fromEntries(reads.map(({ name }, i) => [name, responses[i]])));
+  const results = comparable(Object.fromEntries(reads.map(({ name }, i) => [name, responses[i]])));
+  // Each session of this comparison is the latest use of a device, so only the form of that list can be the same.
+  const [latest] = results.devices.devices ?? [];
+  if (latest) results.devices.devices = [typeof latest.device, typeof latest.used_ms];
+  return results;
 }
 
 // Resolves with the entries of the user's inbox, from the first one.
