@@ -5,7 +5,7 @@
 #include "mesh/base/id.h"
 #include "mesh/wire/wire.h"
 
-/* Returns the user as whom an operator acts in the tenant of this user or chat. */
+/* Returns the operator's user ID in the tenant of this user or chat. */
 mesh_qid cmd_report_admin_user_of(const char *qid);
 
 typedef struct cmd_report_admin {

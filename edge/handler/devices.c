@@ -76,7 +76,7 @@ static bool accept_logout(const edge_ctx *ctx, const Client__DeviceLogout *reque
         return false;
     }
     /* A token without an issue time is older than every revocation. If the application signs such tokens, the logout
-     * would also revoke all future ones, so a thief could lock the user out for ever. */
+     * would also revoke all future ones, so a thief could lock the user out permanently. */
     if (!ctx->session->by_key && ctx->session->issued_ms == 0) {
         edge_ctx_error(ctx, FAULT_DENIED, "token: needs an iat claim to log out a device");
         return false;

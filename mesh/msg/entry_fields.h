@@ -11,7 +11,7 @@
  *
  *   del    The message is deleted, or disappears.
  *   exp    Retention expires the entry, and keeps its row as the chat's last.
- *   era    A user whom the entry names is erased. That user's own messages are deleted too.
+ *   era    A user in the entry is erased. That user's own messages are deleted too.
  *   row    The entry of an edit is stored. Readers get these fields from the message.
  *   held   A former member reads a message that was edited after the membership ended.
  *   expo   A user's export has another user's entry, which mentions, lists or quotes that user.

@@ -72,7 +72,7 @@ test('a new token finds no chat, message, file, thread or block of the erased us
       assert.equal((await ask(heir, type, { chat })).name, 'not_found', `${type} in ${chat}`);
   }
 
-  // Both chats go on, without their past.
+  // Both chats continue, without their history.
   await call(mum, 'send', { chat: direct, body: 'Is that you?', reply_to: photo.seq });
   await call(mum, 'message.edit', { chat: direct, seq: photo.seq, body: `Your ${SECRET}` });
   await call(mum, 'chat.add', { chat: group, members: ['ann'] });
