@@ -251,9 +251,10 @@ internal class ChatRecord(
         outdate()
     }
 
-    /** A text without a count is imported. */
-
-    /** A summary that is being fetched may still have a deleted message as a pin or as the avatar. */
+    /**
+     * A text without a count is imported. A summary that is being fetched may still have a deleted message as a pin or
+     * as the avatar.
+     */
     private fun isRare(entry: Message) = when (entry.kind) {
         EntryKind.TEXT -> entry.count == 0L
         EntryKind.EDITED, EntryKind.REACTED -> false
