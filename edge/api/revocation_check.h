@@ -4,10 +4,12 @@
  * edge therefore holds the request, queries the user's store, and runs the request when the store responds. An
  * accepted token is cached for EDGE_REVOCATION_CHECK_MS.
  *
- * The same query has four other purposes:
+ * The same query has five other purposes:
  * - It says whether the backend has marked the user as a guest, which restricts the token.
  * - It returns the user's display name, which messages carry. The edge therefore also sends the query for writes with
  *   an API key.
+ * - It delays a request for an erased ID, whose chats show the erased user's history until the erasure has finished.
+ *   The edge therefore also sends the query for every request that acts as another user.
  * - With `cluster.users = known`, it checks that the user named in an API key request's `as` field exists. A mistyped
  *   user ID then causes an error.
  * - With `cluster.users = known`, or with accounts enabled, it lets the edge register a user on their first request.

@@ -225,7 +225,8 @@ static bool needs_display_name(const edge_session *s, const Client__Request *req
 /* Returns true if a request with an API key must wait for the store of the user that it acts as. */
 static bool needs_user_lookup(const edge_core *core, const edge_session *s, const Client__Request *request)
 {
-    return s->moderated || edge_revocation_check_registers_users(core) || needs_display_name(s, request);
+    return s->moderated || s->web->as_other || edge_revocation_check_registers_users(core) ||
+           needs_display_name(s, request);
 }
 
 static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)

@@ -24,7 +24,9 @@ const mesh_level_rule mesh_level_table[] = {
     { &mesh__sweep__descriptor, "handover", STORE_GROUP_LEVEL_V2_1, "handover", 0 },
     { &mesh__state_item__descriptor, "concealed", STORE_GROUP_LEVEL_V2_1, "handover", 0 },
     { &mesh__user_add__descriptor, "logs_in", STORE_GROUP_LEVEL_V2_1, "handover", 0 },
+    { &mesh__user_add__descriptor, "only_waits", STORE_GROUP_LEVEL_V2_1, "handover", 0 },
     { &mesh__block_list__descriptor, "awaits_login", 0, "handover", 0 },
+    { &mesh__block_list__descriptor, "is_erasing", 0, "handover", 0 },
     { &mesh__ban_set__descriptor, "ban_id", STORE_GROUP_LEVEL_V2_1, "ban_id", 0 },
     { 0 },
 };

@@ -173,6 +173,12 @@ void store_apply_user_add(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
         store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
         return;
     }
+    if (add->only_waits) {
+        if (store_next_owner_act_as(fsm, user, answer)) {
+            store_entry_respond_done(fsm->arena, answer);
+        }
+        return;
+    }
     if (add->logs_in && !store_next_owner_log_in(fsm, user, answer)) {
         return;
     }

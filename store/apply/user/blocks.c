@@ -584,6 +584,7 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     mesh__block_list__init(list);
     list->registered = registered;
     list->awaits_login = ask_for->token != NULL && !ask_for->token->api_key && store_next_owner_is_awaited(fsm, user);
+    list->is_erasing = ask_for->token != NULL && store_next_owner_is_erasing(fsm, user);
     list->guest_version = ask_for->token != NULL ? user->guest_version : 0;
     list->guest_by_backend = ask_for->token != NULL && user->guest_by_backend;
     list->name = ask_for->token != NULL ? mesh_arena_strdup(arena, user->name) : list->name;

@@ -113,22 +113,35 @@ void store_next_owner_register(store_fsm *fsm, store_user *user)
     }
 }
 
-bool store_next_owner_log_in(store_fsm *fsm, store_user *user, Mesh__Msg *answer)
+bool store_next_owner_is_erasing(const store_fsm *fsm, const store_user *user)
 {
-    if (!store_next_owner_is_awaited(fsm, user)) {
+    return store_next_owner_is_awaited(fsm, user) && !is_vacant(user);
+}
+
+bool store_next_owner_act_as(store_fsm *fsm, store_user *user, Mesh__Msg *answer)
+{
+    if (!store_next_owner_is_erasing(fsm, user)) {
         return true;
     }
     if (store_users_load_devices(fsm->users, user) != MESH_OK) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return false;
     }
-    store_next_owner_register(fsm, user);
-    if (user->erasing->has_owner || user->n_devices > 0) {
+    store_next_owner_resume_handover(fsm, user);
+    if (user->n_devices > 0) {
         return true;
     }
     store_entry_respond_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
     answer->fault->after_ms = STORE_NEXT_OWNER_RETRY_MS;
     return false;
+}
+
+bool store_next_owner_log_in(store_fsm *fsm, store_user *user, Mesh__Msg *answer)
+{
+    if (is_vacant(user)) {
+        claim(fsm, user, store_receipts_scan);
+    }
+    return store_next_owner_act_as(fsm, user, answer);
 }
 
 void store_next_owner_on_message(store_fsm *fsm, store_user *user, const Mesh__Entry *message)

@@ -5,7 +5,8 @@
  *
  * A login waits for the end of the erasure, because the chats show the erased user's history until their handover
  * (store/apply/user/erasure/handover.h). Over HTTP, a token check is only a read. It therefore sets
- * BlockList.awaits_login, and the edge sends a UserAdd in place of an attach.
+ * BlockList.awaits_login, and the edge sends a UserAdd in place of an attach. A backend's request with `as` waits too,
+ * but does not put the ID in use.
  *
  * An erasure that has finished below level 17 lacks the handover. A login, a registration or the leader's retention
  * scan starts it. If a device has logged in since the erasure, logins do not wait, so that an upgrade locks no user
@@ -32,6 +33,10 @@ void store_next_owner_resume_handover(store_fsm *fsm, store_user *user);
 
 /* Returns true if the user was erased, and store_next_owner_log_in has yet to put the ID in use. */
 bool store_next_owner_is_awaited(const store_fsm *fsm, const store_user *user);
+/* Returns true if the user's erasure is running, or lacks its handover. */
+bool store_next_owner_is_erasing(const store_fsm *fsm, const store_user *user);
+/* Call for a request with `as`. Returns false, and sets `answer`, if the request must wait. */
+bool store_next_owner_act_as(store_fsm *fsm, store_user *user, Mesh__Msg *answer);
 /* Call for a login with a valid token. Returns false, and sets `answer`, if the login must wait. */
 bool store_next_owner_log_in(store_fsm *fsm, store_user *user, Mesh__Msg *answer);
 /* Call before the user is registered. */

@@ -284,8 +284,25 @@ EDGE_TEST(message_has_the_current_name_of_its_sender)
     call(w, 6, "send", "{\"as\":\"eve\",\"as_name\":\"E\",\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}",
          key);
     expect_sent_as(w, "E");
-    call(w, 7, "chats", "{\"as\":\"zoe\"}", key); /* `chats` needs no sender name, so the edge looks none up */
+    call(w, 7, "chats", "", key); /* `chats` needs no sender name, so the edge looks none up */
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
+}
+
+EDGE_TEST(read_with_as_waits_for_the_erasure_of_its_user)
+{
+    world *w = *state;
+    char key[EDGE_API_KEY_MAX + 1];
+    make_key(w, key);
+    call(w, 1, "history", "{\"chat\":\"c\",\"as\":\"eve\"}", key);
+    Mesh__BlockList list = MESH__BLOCK_LIST__INIT;
+    list.is_erasing = true;
+    MESH_MSG(msg, BLOCK_LIST, block_list, &list);
+    answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->corr, &msg);
+    const Mesh__Msg *wait = edge_only(w, ROUTER1, MESH__MSG__BODY_USER_ADD);
+    assert_true(wait->user_add->only_waits);
+    assert_false(wait->user_add->logs_in);
+    done(w, wait->corr);
+    (void)edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
 }
 
 EDGE_TEST(only_an_api_key_without_as_requests_admin_access)
@@ -299,6 +316,7 @@ EDGE_TEST(only_an_api_key_without_as_requests_admin_access)
     assert_string_equal(sent->user, "default/app");
     assert_true(sent->admin);
     call(w, 2, "history", "{\"chat\":\"c\",\"as\":\"eve\"}", key);
+    answer_named(w, name);
     assert_false(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->api_key->admin);
     call(w, 3, "history", "{\"chat\":\"c\",\"admin\":true,\"strict\":false}", w->token);
     answer_named(w, name);
@@ -448,7 +466,11 @@ EDGE_TEST(app_user_is_exempt_from_the_user_rate_limit)
     make_key(w, key);
     assert_int_equal(count_limited(w, 5000, "", key), 0);
     assert_int_equal(count_limited(w, 5000, "{\"as\":\"app\",\"app_user\":true}", key), 0);
-    assert_int_equal(count_limited(w, 600, "{\"as\":\"ann\"}", key), 100);
+    char name[] = "Ann";
+    call(w, 1000, "ping", "{\"as\":\"ann\"}", key); /* the edge caches its lookup of the user */
+    answer_named(w, name);
+    expect_reply(w, 1000, 200, "\"pong\"");
+    assert_int_equal(count_limited(w, 600, "{\"as\":\"ann\"}", key), 101);
     mesh_conf *limits = mesh_conf_new();
     assert_int_equal(mesh_conf_set(limits, "edge.tenant_rate", "20"), MESH_OK);
     edge_core_set_limits(w->core, limits);

@@ -118,6 +118,28 @@ static uint64_t log_in(const cast *c)
     return head;
 }
 
+/* Sends what the edge sends before a request with `as`, and returns the last response. */
+static const Mesh__Msg *act_as(const cast *c)
+{
+    Mesh__Token token = MESH__TOKEN__INIT;
+    token.api_key = true;
+    token.issued_ms = INT64_MAX;
+    Mesh__Blocks blocks = MESH__BLOCKS__INIT;
+    blocks.token = &token;
+    MESH_MSG(check, BLOCKS, blocks, &blocks);
+    check.key = blocks.user = fixture_qualify(c->home, c->ann);
+    const Mesh__Msg *answer = fixture_call(c->home, &check);
+    ASSERT_KIND(answer, BLOCK_LIST);
+    if (!answer->block_list->is_erasing) {
+        return answer;
+    }
+    Mesh__UserAdd add = MESH__USER_ADD__INIT;
+    add.only_waits = true;
+    MESH_MSG(wait, USER_ADD, user_add, &add);
+    wait.key = add.user = fixture_qualify(c->home, c->ann);
+    return fixture_call(c->home, &wait);
+}
+
 static size_t count_listed(const cast *c)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
@@ -313,6 +335,7 @@ TEST(login_waits_for_the_end_of_the_erasure_and_an_old_token_is_logged_out)
     ASSERT_FAULT(refusal, FAULT_UNAUTHORIZED);
     assert_string_equal(refusal->fault->detail, FAULT_DETAIL_LOGGED_OUT);
     ASSERT_FAULT(attach(&c, new_token(&c)), FAULT_UNAVAILABLE);
+    ASSERT_FAULT(act_as(&c), FAULT_UNAVAILABLE);
     c.p->deaf = false;
     pair_settle(c.p);
     (void)log_in(&c);
@@ -390,6 +413,21 @@ TEST(first_login_completes_an_earlier_erasure)
     assert_empty(&c);
     (void)post(&c, c.bob, c.direct, "later");
     assert_string_equal(seen(&c, c.direct), "4");
+    pair_destroy(c.p);
+}
+
+TEST(request_with_as_completes_an_earlier_erasure_and_leaves_the_id_unused)
+{
+    cast c = erased_by_the_previous_release();
+    c.p->deaf = true;
+    pair_raise_level(c.p, STORE_GROUP_LEVEL_V2_1);
+    ASSERT_FAULT(act_as(&c), FAULT_UNAVAILABLE);
+    c.p->deaf = false;
+    pair_settle(c.p);
+    ASSERT_KIND(act_as(&c), BLOCK_LIST);
+    assert_empty(&c);
+    (void)post(&c, c.bob, c.direct, "in between");
+    assert_unknown(&c, c.direct);
     pair_destroy(c.p);
 }
 
