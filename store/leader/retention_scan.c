@@ -15,6 +15,7 @@
 #include "store/apply/retention/retention_clock.h"
 #include "store/apply/retention/retention_rules.h"
 #include "store/apply/retention_period.h"
+#include "store/apply/user/account.h"
 #include "store/apply/user/inbox/inbox_retention.h"
 #include "store/apply/user/next_owner.h"
 
@@ -180,6 +181,18 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
     return store_cleanup_is_due(row, f->now_ms);
 }
 
+/* A deletion revokes all tokens, so the account rows of other users need no read. */
+static bool lacks_deleted_mark(found *f, const Store__UserRow *row)
+{
+    if (row->revoked_ms == 0 || row->deleted_version != 0) {
+        return false;
+    }
+    f->read = true;
+    const bool is_missing = store_account_lacks_deleted_mark(f->e->fsm, f->arena, f->id);
+    store_fsm_evict(f->e->fsm);
+    return is_missing;
+}
+
 static bool inbox_has_expired(found *f, mesh_slot slot, mesh_slice value)
 {
     store_key key;
@@ -187,8 +200,8 @@ static bool inbox_has_expired(found *f, mesh_slot slot, mesh_slice value)
     if (row == NULL) {
         return false;
     }
-    /* The Expire message also starts or resumes the handover of an erased user's ID. */
-    if (store_next_owner_needs_handover(f->e->fsm, row->erasing)) {
+    /* The Expire message also starts or resumes the handover of an erased user's ID, and marks a deleted account. */
+    if (store_next_owner_needs_handover(f->e->fsm, row->erasing) || lacks_deleted_mark(f, row)) {
         return true;
     }
     const store_inbox_retention rules = { row->n_rule_days, row->rule_days, row->rule_until_ms, row->rule_from_ms };

@@ -9,7 +9,8 @@
  * An older chat must also resend its past changes once to the shards that hold copies of its entries
  * (store/apply/chat/messages/redelivery.h). The leader appends Expire messages to drive that work too, and to start
  * the repair of an older channel (store_notices_repair) and the handover of an erased ID
- * (store/apply/user/next_owner.h). A new feature level therefore starts another scan.
+ * (store/apply/user/next_owner.h), and to mark an older deleted account (store/apply/user/deleted_mark.h). A new
+ * feature level therefore starts another scan.
  *
  * The scan expires by the period in effect (store/apply/retention_period.h). Before any Expire, the leader proposes its
  * own setting, if that would change the shard's period. It proposes a pending period again when the wait is over.

@@ -19,7 +19,9 @@
 #include "store/apply/retention/retention_clock.h"
 #include "store/apply/retention/retention_rules.h"
 #include "store/apply/search/search_index.h"
+#include "store/apply/user/account.h"
 #include "store/apply/user/apply_inbox.h"
+#include "store/apply/user/deleted_mark.h"
 #include "store/apply/user/inbox/inbox_retention.h"
 #include "store/apply/user/next_owner.h"
 
@@ -256,6 +258,9 @@ static void expire_inbox(store_fsm *fsm, const Mesh__Expire *ask)
         return;
     }
     store_next_owner_resume_handover(fsm, user);
+    if (store_account_lacks_deleted_mark(fsm, fsm->arena, ask->id)) {
+        store_deleted_mark_set(fsm, user, true);
+    }
     const store_inbox_retention rules = { user->n_rules, user->rule_days, user->rule_until_ms, user->rule_from_ms };
     uint64_t before = store_inbox_retention_cutoff(store_retention_clock_now(fsm), ask->keep_days, rules);
     if (before > 0 && !user->is_placeholder) {

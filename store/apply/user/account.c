@@ -6,6 +6,7 @@
 
 #include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/bans/user_ban.h"
@@ -71,6 +72,21 @@ mesh_err store_account_is_deleted(store_fsm *fsm, mesh_arena *arena, store_user 
     }
     *deleted_p = was_deleted && !registered;
     return err;
+}
+
+bool store_account_lacks_deleted_mark(store_fsm *fsm, mesh_arena *arena, const char *id)
+{
+    if (fsm->level < STORE_GROUP_LEVEL_V2_1) {
+        return false;
+    }
+    store_user *user;
+    bool is_deleted = false;
+    if (store_users_get(fsm->users, id, &user) != MESH_OK ||
+        (user->deleted_version == 0 && store_account_is_deleted(fsm, arena, user, &is_deleted) != MESH_OK)) {
+        fsm->error = MESH_CORRUPT;
+        return false;
+    }
+    return is_deleted;
 }
 
 /* ---- users without a device ---- */

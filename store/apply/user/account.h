@@ -32,6 +32,9 @@
 mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *registered_p);
 /* Sets *deleted_p to whether the user's account is deleted, and has not been reactivated. Errors: MESH_CORRUPT. */
 mesh_err store_account_is_deleted(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *deleted_p);
+/* Returns true from level 17 if the user's account is deleted, but lacks the mark (store/apply/user/deleted_mark.h).
+ * Sets fsm->error if a row is unreadable. */
+bool store_account_lacks_deleted_mark(store_fsm *fsm, mesh_arena *arena, const char *id);
 /* Sets *never_p to true if the user is not registered and has never done anything, such as writing in a chat, blocking
  * a user or adding a contact. Errors: MESH_CORRUPT. */
 mesh_err store_account_is_unused(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *never_p);

@@ -4,7 +4,9 @@
  * user's row counts the changes of the mark, and is odd while the account is deleted. Notices copy it to the user's
  * member rows, like the guest mark (store/apply/user/guest_mark.h). Each chat then replaces a marked owner
  * (store/apply/chat/members/succession.h). From level 17, it also ends the user's invite links, and withdraws a queued
- * `undelivered` event. A reactivation returns neither the ownership nor the links. */
+ * `undelivered` event. A reactivation returns neither the ownership nor the links.
+ *
+ * An account that was deleted below level 16 has no mark. From level 17, the leader's retention scan adds it. */
 #ifndef STORE_DELETED_MARK_H
 #define STORE_DELETED_MARK_H
 

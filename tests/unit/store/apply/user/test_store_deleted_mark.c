@@ -1,4 +1,5 @@
 /* Tests that the chats of a deleted account get a new owner. */
+#include "store/leader/retention_scan.h"
 #include "tests/fixtures/store/subscribers.h"
 #include "tests/fixtures/store/two_shards.h"
 
@@ -155,5 +156,22 @@ TEST(deletion_before_finalize_keeps_the_owner)
     const char *group = create(p, "g", "ann", "zoe");
     delete_account(p, "ann");
     assert_int_equal(role_of(p, group, "ann"), OWNER);
+    pair_destroy(p);
+}
+
+TEST(retention_scan_marks_an_earlier_deletion_unless_the_account_is_active_again)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V1_5);
+    pair *p = pair_new();
+    const char *ann = pair_name_on_shard(p, "ann", 1), *bob = pair_name_on_shard(p, "bob", 1);
+    const char *of_ann = create(p, "a", ann, "zoe"), *of_bob = create(p, "b", bob, "zoe");
+    delete_account(p, ann);
+    delete_account(p, bob);
+    log_in_with_a_new_token(p->shards[1], bob);
+    pair_raise_level(p, STORE_GROUP_LEVEL_V2_1);
+    fixture_sleep(p->shards[1], STORE_RETENTION_SCAN_FIRST_MS + 1000);
+    pair_settle(p);
+    assert_int_equal(role_of(p, of_ann, "zoe"), OWNER);
+    assert_int_equal(role_of(p, of_bob, bob), OWNER);
     pair_destroy(p);
 }
