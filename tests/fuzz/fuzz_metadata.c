@@ -4,8 +4,8 @@
 
 #include "edge/codec/json.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/msg/metadata_patch.h"
 #include "mesh/text/json.h"
-#include "store/apply/common/metadata_patch.h"
 #include "tests/fuzz/fuzz.h"
 
 static json_t *load(const char *text)
@@ -25,10 +25,10 @@ static void check_merge(char *metadata, const char *patch, mesh_arena *arena)
             (void)json_object_set(model, json_object_iter_key(at), json_object_iter_value(at));
         }
     }
-    mesh_fault fault = store_metadata_patch_apply(arena, &metadata, patch, metadata, SIZE_MAX);
+    mesh_fault fault = mesh_metadata_patch_apply(arena, &metadata, patch, metadata, SIZE_MAX);
     json_t *result = load(metadata);
     assert(fault == FAULT_NONE && json_equal(result, model));
-    fault = store_metadata_patch_apply(arena, &metadata, "{}", patch, SIZE_MAX);
+    fault = mesh_metadata_patch_apply(arena, &metadata, "{}", patch, SIZE_MAX);
     assert(fault == FAULT_NONE); /* the result has the values of the patch */
     json_decref(result);
     json_decref(changes);
@@ -41,7 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     mesh_slice rest = { data, size };
     char *metadata = fuzz_string(fuzz_split(&rest, '\n'), arena), *result = metadata;
     const char *patch = fuzz_string(fuzz_split(&rest, '\n'), arena), *expected = fuzz_string(rest, arena);
-    mesh_fault fault = store_metadata_patch_apply(arena, &result, patch, expected, MESH_METADATA_MAX);
+    mesh_fault fault = mesh_metadata_patch_apply(arena, &result, patch, expected, MESH_METADATA_MAX);
     assert(fault == FAULT_NONE ? strlen(result) <= MESH_METADATA_MAX : result == metadata);
     (void)mesh_json_contains(metadata, expected);
     metadata = edge_json_canonical_object(metadata, arena);

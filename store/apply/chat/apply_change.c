@@ -6,6 +6,7 @@
 
 #include "mesh/base/num.h"
 #include "mesh/msg/dedupe_hash.h"
+#include "mesh/msg/metadata_patch.h"
 #include "mesh/msg/stream_entry.h"
 #include "mesh/version.h"
 #include "store/apply/access/bans.h"
@@ -25,7 +26,6 @@
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
-#include "store/apply/common/metadata_patch.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
 #include "store/apply/notice/notice.h"
@@ -598,7 +598,7 @@ static char *detail_of(store_fsm *fsm, change *c, mesh_fault fault)
     if (fault == FAULT_DENIED && is_late(fsm, c)) {
         return late;
     }
-    return c->request->metadata_patch[0] != '\0' ? store_metadata_patch_detail(fault) : empty;
+    return c->request->metadata_patch[0] != '\0' ? mesh_metadata_patch_detail(fault) : empty;
 }
 
 static void apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "mesh/msg/metadata_patch.h"
 #include "mesh/version.h"
 #include "store/apply/access/bans.h"
 #include "store/apply/access/invite_rows.h"
@@ -25,7 +26,6 @@
 #include "store/apply/chat/settings/group_avatar.h"
 #include "store/apply/chat/settings/listing.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/metadata_patch.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
 #include "store/apply/notice/notice.h"
@@ -193,8 +193,8 @@ static mesh_fault check_rename(store_fsm *fsm, edit *e)
         return FAULT_NONE;
     }
     e->metadata = store_chat_metadata(e->chat, fsm->arena);
-    return store_metadata_patch_apply(fsm->arena, &e->metadata, e->request->metadata_patch, e->request->if_metadata,
-                                      MESH_METADATA_MAX);
+    return mesh_metadata_patch_apply(fsm->arena, &e->metadata, e->request->metadata_patch, e->request->if_metadata,
+                                     MESH_METADATA_MAX);
 }
 
 static mesh_fault check_edit(store_fsm *fsm, edit *e)
@@ -424,7 +424,7 @@ static char *detail_of(const edit *e, mesh_fault fault)
     const Mesh__ChatEdit *request = e->request;
     bool encrypts = request->rules != NULL && request->rules->encrypted;
     if (patches(request)) {
-        return store_metadata_patch_detail(fault);
+        return mesh_metadata_patch_detail(fault);
     }
     if (fault == FAULT_INVALID && request->op == MESH__EDIT_OP__EDIT_ADD) {
         return joins;

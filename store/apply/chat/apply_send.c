@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/msg/dedupe_hash.h"
+#include "mesh/msg/metadata_patch.h"
 #include "mesh/version.h"
 #include "store/apply/access/bans.h"
 #include "store/apply/channel/notices.h"
@@ -26,7 +27,6 @@
 #include "store/apply/chat/stream.h"
 #include "store/apply/common/annotations.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/metadata_patch.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"
 #include "store/apply/notice/notice.h"
@@ -338,7 +338,7 @@ static Mesh__Entry *new_annotated_message(store_fsm *fsm, const Mesh__Send *send
     const mesh_fault fault =
         send->metadata_patch[0] != '\0' ? store_annotations_patch(fsm, entry, send->metadata_patch, "") : FAULT_NONE;
     if (fault != FAULT_NONE) {
-        store_entry_respond_detail(fsm->arena, answer, fault, store_metadata_patch_detail(fault));
+        store_entry_respond_detail(fsm->arena, answer, fault, mesh_metadata_patch_detail(fault));
         return NULL;
     }
     return entry;

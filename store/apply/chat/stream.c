@@ -5,6 +5,7 @@
 
 #include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/msg/metadata_patch.h"
 #include "mesh/msg/stream_entry.h"
 #include "mesh/version.h"
 #include "store/apply/access/bans.h"
@@ -18,7 +19,6 @@
 #include "store/apply/common/annotations.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
-#include "store/apply/common/metadata_patch.h"
 #include "store/apply/model/permissions.h"
 #include "store/apply/retention/due_index.h"
 #include "store/apply/search/search_index.h"
@@ -307,7 +307,7 @@ static mesh_fault apply_final_verdict(store_fsm *fsm, stream *s)
 static bool would_patch(store_fsm *fsm, const stream *s)
 {
     char *result = s->message->metadata, *patch = s->request->metadata_patch;
-    return patch[0] != '\0' && store_metadata_patch_apply(fsm->arena, &result, patch, patch, SIZE_MAX) != FAULT_NONE;
+    return patch[0] != '\0' && mesh_metadata_patch_apply(fsm->arena, &result, patch, patch, SIZE_MAX) != FAULT_NONE;
 }
 
 /* An annotation may overtake the `stream.finish` of a stream that a reader or a timeout has ended. */
@@ -443,6 +443,6 @@ void store_stream_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     answer->fault->detail = s.patch_ignored              ? finished
                             : fault == FAULT_CONFLICT    ? piece
                             : fault == FAULT_UNSUPPORTED ? slow
-                                                         : store_metadata_patch_detail(fault);
+                                                         : mesh_metadata_patch_detail(fault);
     store_epoch_purge_rejected(fsm, s.request->chat, 0, answer);
 }

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "mesh/msg/content_check.h"
+#include "mesh/msg/metadata_patch.h"
 #include "mesh/version.h"
-#include "store/apply/common/metadata_patch.h"
 
 #define TRANSLATIONS "\"parley.translations\""
 
@@ -27,13 +27,13 @@ mesh_fault store_annotations_patch(store_fsm *fsm, Mesh__Entry *message, const c
 {
     char *metadata = message->metadata;
     const mesh_fault fault =
-        store_metadata_patch_apply(fsm->arena, &metadata, patch, expected, MESH_MESSAGE_METADATA_MAX);
+        mesh_metadata_patch_apply(fsm->arena, &metadata, patch, expected, MESH_MESSAGE_METADATA_MAX);
     if (fault != FAULT_NONE) {
         return fault;
     }
     if (fsm->level >= STORE_GROUP_LEVEL_V2 && !fsm->message.imports) {
         const char *before = removal_of(fsm->arena, message);
-        message->n_patched_keys = store_metadata_patch_keys(fsm->arena, before, patch, &message->patched_keys);
+        message->n_patched_keys = mesh_metadata_patch_keys(fsm->arena, before, patch, &message->patched_keys);
     }
     message->metadata = mesh_content_metadata_after("", metadata);
     return FAULT_NONE;
@@ -50,7 +50,7 @@ void store_annotations_remove(mesh_arena *arena, Mesh__Entry *entry)
 {
     char *metadata = entry->metadata;
     if (entry->n_patched_keys > 0) {
-        (void)store_metadata_patch_apply(arena, &metadata, removal_of(arena, entry), "", SIZE_MAX);
+        (void)mesh_metadata_patch_apply(arena, &metadata, removal_of(arena, entry), "", SIZE_MAX);
         entry->metadata = mesh_content_metadata_after("", metadata);
         entry->n_patched_keys = 0;
     }

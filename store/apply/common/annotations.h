@@ -13,7 +13,7 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Patches the metadata of `message`, and lists the patch's keys. The result is in fsm->arena. On error, `message` is
- * unchanged. Errors: as store_metadata_patch_apply. */
+ * unchanged. Errors: as mesh_metadata_patch_apply. */
 mesh_fault store_annotations_patch(store_fsm *fsm, Mesh__Entry *message, const char *patch, const char *expected);
 /* Removes the translations from the metadata of a message whose text is replaced. */
 void store_annotations_remove_translations(store_fsm *fsm, Mesh__Entry *message);

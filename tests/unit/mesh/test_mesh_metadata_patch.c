@@ -1,7 +1,7 @@
 /* Tests how patches are spliced into metadata. The texts use ' for ". */
 #include <string.h>
 
-#include "store/apply/common/metadata_patch.h"
+#include "mesh/msg/metadata_patch.h"
 #include "tests/fixtures/test.h"
 
 #define LIMIT 64
@@ -19,7 +19,7 @@ static void check(const char *current, const char *patch, const char *expected, 
 {
     mesh_arena *arena = mesh_arena_new();
     char *metadata = json(arena, current);
-    assert_int_equal(store_metadata_patch_apply(arena, &metadata, json(arena, patch), json(arena, expected), LIMIT),
+    assert_int_equal(mesh_metadata_patch_apply(arena, &metadata, json(arena, patch), json(arena, expected), LIMIT),
                      fault);
     assert_string_equal(metadata, json(arena, result));
     mesh_arena_destroy(&arena);
@@ -65,7 +65,7 @@ TEST(truncated_text_gives_a_result_in_braces)
     char *text = json(arena, "{'':,'':,'':,'a\\\\':[{'b':'\\''}],'c':-1e]]}");
     for (size_t n = strlen(text); n > 0; text[--n] = '\0') {
         char *result = text;
-        assert_int_equal(store_metadata_patch_apply(arena, &result, text, text, LIMIT), FAULT_NONE);
+        assert_int_equal(mesh_metadata_patch_apply(arena, &result, text, text, LIMIT), FAULT_NONE);
         assert_true(result[0] == '{' && result[strlen(result) - 1] == '}');
     }
     mesh_arena_destroy(&arena);

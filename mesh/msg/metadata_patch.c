@@ -1,6 +1,6 @@
 /* Splits JSON objects into their top-level members, and compares and merges these. Malformed text from another node
  * gives a meaningless result, but the same one on every replica. */
-#include "store/apply/common/metadata_patch.h"
+#include "mesh/msg/metadata_patch.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
@@ -89,8 +89,8 @@ static bool matches(const member *current, const member *expected)
     return a == current->end && b == expected->end;
 }
 
-mesh_fault store_metadata_patch_apply(mesh_arena *arena, char **metadata_p, const char *patch, const char *expected,
-                                      size_t max)
+mesh_fault mesh_metadata_patch_apply(mesh_arena *arena, char **metadata_p, const char *patch, const char *expected,
+                                     size_t max)
 {
     size_t room = strlen(*metadata_p) + strlen(patch) + strlen(expected) + sizeof "{}", size = 0;
     member *all = mesh_alloc((room / 4 + 1) * sizeof *all);
@@ -124,7 +124,7 @@ mesh_fault store_metadata_patch_apply(mesh_arena *arena, char **metadata_p, cons
     return FAULT_NONE;
 }
 
-size_t store_metadata_patch_keys(mesh_arena *arena, const char *before, const char *patch, char ***keys_p)
+size_t mesh_metadata_patch_keys(mesh_arena *arena, const char *before, const char *patch, char ***keys_p)
 {
     member *all = mesh_alloc(((strlen(before) + strlen(patch)) / 4 + 1) * sizeof *all);
     size_t n = split(before, CURRENT, all), n_keys = 0;
@@ -143,7 +143,7 @@ size_t store_metadata_patch_keys(mesh_arena *arena, const char *before, const ch
     return n_keys;
 }
 
-char *store_metadata_patch_detail(mesh_fault fault)
+char *mesh_metadata_patch_detail(mesh_fault fault)
 {
     static char expected[] = FAULT_DETAIL_EXPECTED, patched[] = FAULT_DETAIL_PATCHED, none[] = "";
     return fault == FAULT_CONFLICT ? expected : fault == FAULT_INVALID ? patched : none;
