@@ -210,7 +210,10 @@ test('moderation, search and the terminal skip ciphertext, and a report carries 
   assert.doesNotMatch(JSON.stringify(await ok('default key', 'reports')), /forged/);
 
   const url = `ws://127.0.0.1:${cluster.port}`;
-  const screen = parley(['chat', '--url', url, '--token', cluster.token('max')], `/list\n/open ${chat}\n/history\n`);
+  const screen = parley(
+    ['chat', '--commands', '--url', url, '--token', cluster.token('max')],
+    `/list\n/open ${chat}\n/history\n`,
+  );
   assert.match(screen, /lea: \(encrypted message\)/);
   assert.doesNotMatch(screen, /cipher/);
 });

@@ -26,6 +26,7 @@ function startChat(user, name) {
     parley,
     [
       'chat',
+      '--commands',
       '--user',
       user,
       '--name',

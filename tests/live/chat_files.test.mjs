@@ -19,7 +19,7 @@ const pipe = (user, ...lines) => pipeTo(server, data, user, lines);
 
 async function pipeTo(server, data, user, lines) {
   const words = ['chat', '--user', user, '--name', user, '--data', data, '--url', server.url.replace('http', 'ws')];
-  const chat = run(parley, words, { stdio: ['pipe', 'pipe', 'pipe'] });
+  const chat = run(parley, [...words, '--commands'], { stdio: ['pipe', 'pipe', 'pipe'] });
   let out = '';
   for (const stream of [chat.stdout, chat.stderr]) stream.setEncoding('utf8').on('data', (text) => (out += text));
   chat.stdin.end(lines.join('\n'));

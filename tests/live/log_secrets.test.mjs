@@ -284,7 +284,19 @@ test('nodes are killed while they handle a canary', async () => {
 test('operator commands run on data with canaries', async () => {
   const chat = spawn(
     cluster.binary,
-    ['chat', '--token', ann.token, '--port', String(cluster.port), '--device', 'terminal', '--data', cluster.data],
+    [
+      'chat',
+      '--token',
+      ann.token,
+      '--port',
+      String(cluster.port),
+      '--device',
+      'terminal',
+      '--data',
+      cluster.data,
+      '--chat',
+      '@bob',
+    ],
     { stdio: ['pipe', 'ignore', 'pipe'] },
   );
   let err = '';
@@ -294,7 +306,7 @@ test('operator commands run on data with canaries', async () => {
   );
   const ended = new Promise((done) => chat.on('close', done));
   recordCommandLines();
-  chat.stdin.end(`@bob ${word('text from a terminal')}\n`);
+  chat.stdin.end(`${word('text from a terminal')}\n`);
   await ended;
   seen.push({ where: 'parley chat', text: err });
   for (const words of [

@@ -31,7 +31,9 @@ function start(words, { env = {}, stdout = 'pipe' } = {}) {
 
 const as = (user) => ['--user', user, '--port', cluster.port, '--data', cluster.data];
 
-async function pipe(input, words = as('ann'), options) {
+const script = (user) => [...as(user), '--commands'];
+
+async function pipe(input, words = script('ann'), options) {
   const chat = start(words, options);
   chat.stdin.end(input);
   const { code } = await chat.ended;
@@ -53,7 +55,7 @@ test('input that cannot be sent causes a nonzero exit status', async () => {
     assert.equal(code, 1, `${what}: ${out.slice(-500)} ${err}`);
     assert.match(err, /rejected|exceeds the limit/, what);
   }
-  const full = await pipe('/open @bob\nfine\n', as('ann'), { stdout: openSync('/dev/full', 'w') });
+  const full = await pipe('/open @bob\nfine\n', script('ann'), { stdout: openSync('/dev/full', 'w') });
   assert.equal(full.code, 1);
   assert.match(full.err, /cannot write the output/);
   const good = await pipe('\ufeff/open @bob\nfine\nlast, without a newline');
@@ -65,8 +67,62 @@ test('input that cannot be sent causes a nonzero exit status', async () => {
   bob.stop();
 });
 
+// Returns the texts of the user's only chat.
+async function textsOf(user) {
+  const client = new Client(cluster, user);
+  await client.start();
+  const listed = async () => (await client.request('chats')).chats ?? [];
+  await until(`${user} has a chat`, async () => (await listed()).length > 0);
+  const chats = await listed();
+  assert.equal(chats.length, 1);
+  const { messages } = await client.request('history', { chat: chats[0].chat });
+  client.stop();
+  return messages.flatMap(({ body }) => body || []);
+}
+
+test('with --chat, every piped line is sent as it is', async () => {
+  const lines = ['/open @pat', `/send ${import.meta.filename}`, 'text', '//two', '/quit', '/leave'];
+  const first = await pipe(`\ufeff${lines.join('\r\n')}`, [...as('form'), '--chat', '@sue']);
+  assert.deepEqual([first.code, first.err], [0, ''], first.out);
+  assert.deepEqual(await textsOf('form'), lines);
+
+  const mixed = await pipe('//three\n/quit\nunsent\n', [...script('form'), '--chat', '@sue']);
+  assert.equal(mixed.code, 0, mixed.out);
+  for (const input of ['', '/open @sue\nlost\n']) {
+    for (const chat of ['elsewhere', 'no such name']) {
+      assert.equal((await pipe(input, [...as('form'), '--chat', chat])).code, 1, chat);
+    }
+  }
+  assert.deepEqual(await textsOf('form'), [...lines, '/three']);
+});
+
+test('piped lines without --chat or --commands exit with status 2, and are not sent', async () => {
+  assert.equal((await pipe('earlier\n', [...as('cron'), '--chat', '@tom'])).code, 0);
+  const inputs = ['/open @tom\nhi\n', '\ufeff/open @tom\r\nhi\r\n', '/list', '\r\n\n/list\n', 'hi\n/open @tom\nhi\n'];
+  for (const input of inputs) {
+    const { code, err } = await pipe(input, as('cron'));
+    assert.equal(code, 2, input);
+    assert.match(err, /^parley: .*--chat.*--commands.*\n$/);
+  }
+  const late = start(as('cron'));
+  late.stdin.write('\n');
+  await until('the client is logged in', () => late.out.includes('logged in'));
+  late.stdin.write('/open @tom\nhi\n'); // the input stays open
+  assert.equal((await late.ended).code, 2);
+  assert.deepEqual(await textsOf('cron'), ['earlier']);
+
+  for (const input of ['', '\ufeff\r\n']) assert.equal((await pipe(input, as('cron'))).code, 0); // it only listens
+  for (const words of [
+    ['--chat', ''],
+    ['--json', '--chat', '@tom'],
+    ['--json', '--commands'],
+  ]) {
+    assert.equal((await pipe('', [...as('cron'), ...words])).code, 2, words.join(' '));
+  }
+});
+
 test('a pipeline joins a channel, follows its posts and is banned', async () => {
-  const [owner, reader, bot] = [start(as('oda')), start(as('rex')), start([...as('jay'), '--json'])];
+  const [owner, reader, bot] = [start(script('oda')), start(script('rex')), start([...as('jay'), '--json'])];
   const shows = async (chat, pattern) => {
     const output = () => chat.out + chat.err;
     await until(`the output matches ${pattern}`, () => pattern.test(chat.out), 60000, output);
@@ -170,10 +226,10 @@ test('with --json, each input and output line is a frame', async () => {
 test('wss:// uses TLS and verifies the certificate and host name', async () => {
   const server = await tlsServer(dir, cluster.port);
   const { port } = server.address();
-  const at = (host) => ['--url', `wss://${host}:${port}`, '--token', cluster.token('ann')];
+  const at = (host) => ['--url', `wss://${host}:${port}`, '--token', cluster.token('ann'), '--chat', '@bob'];
   const trust = { env: { SSL_CERT_FILE: join(dir, 'ca.pem') } };
   const long = 'x'.repeat(90000);
-  const good = await pipe(`/open @bob\nby TLS\n${long}\n`, at('localhost'), trust);
+  const good = await pipe(`by TLS\n${long}\n`, at('localhost'), trust);
   assert.deepEqual([good.code, good.err], [0, ''], good.out);
   assert.ok(good.out.includes('ann: by TLS ✓') && good.out.includes(`${long} ✓`));
   const before = server.clients;
@@ -187,7 +243,7 @@ test('wss:// uses TLS and verifies the certificate and host name', async () => {
   ];
   for (const [words, options, why] of wrong) {
     const chat = start(words, options);
-    chat.stdin.write('/open @bob\nunheard\n');
+    chat.stdin.write('unheard\n');
     await until(
       'the certificate is rejected',
       () => why.test(chat.out),

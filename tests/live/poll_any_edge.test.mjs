@@ -115,14 +115,17 @@ describe('polling through a round-robin proxy', { concurrency: true }, () => {
     const { cluster, gateway } = await startCluster(t);
     const received = [];
     let out = '';
-    const chat = run(parley, ['chat', '--url', `ws://127.0.0.1:${gateway.port}`, '--token', cluster.token('cyd')], {
-      stdio: ['pipe', 'pipe', 'inherit'],
-    });
+    const chat = run(
+      parley,
+      ['chat', '--url', `ws://127.0.0.1:${gateway.port}`, '--token', cluster.token('cyd'), '--chat', '@ann'],
+      {
+        stdio: ['pipe', 'pipe', 'inherit'],
+      },
+    );
     chat.stdout.setEncoding('utf8').on('data', (text) => {
       out += text;
       received.splice(0, received.length, ...[...out.matchAll(/(?:^| )n(\d+)\.$/gm)].map(([, n]) => Number(n)));
     });
-    chat.stdin.write('/open @ann\n');
     await until(
       'cyd is connected',
       () => out.includes('-- @ann --'),

@@ -67,7 +67,7 @@ test('push why shows the delivery result, or why no notification was sent', asyn
     [[['phone', 'apns']], [['phone', 'sent']]],
   );
   laptop.stop();
-  const words = ['chat', '--user', 'bob', '--port', cluster.port, '--data', cluster.data];
+  const words = ['chat', '--commands', '--user', 'bob', '--port', cluster.port, '--data', cluster.data];
   const terminal = run(parley, words, { stdio: ['pipe', 'pipe', 'inherit'] });
   let shown = '';
   terminal.stdout.on('data', (text) => (shown += text));

@@ -187,7 +187,7 @@ test('with edge.host set, the printed URL and commands use that address', async 
   await serve('moved');
   assert.match(server.output, new RegExp(`open {2}http://127\\.0\\.0\\.2:${server.port}/`));
   const chat = server.output.split('\n').find((line) => line.includes(' chat --user ann'));
-  assert.equal(spawnSync('sh', ['-c', chat], { cwd: top, input: '/list\n' }).status, 0);
+  assert.equal(spawnSync('sh', ['-c', `${chat} --commands`], { cwd: top, input: '/list\n' }).status, 0);
   await stop();
 });
 

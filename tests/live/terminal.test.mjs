@@ -165,10 +165,14 @@ test('Tab lists completions, and Ctrl+C clears the line without exiting', async 
 test('a second client of the same user does not disturb the first', async () => {
   const [ann, bob] = people;
   ann.type('half a line');
-  const job = run(parley, ['chat', '--user', 'ann', '--port', String(cluster.port), '--data', cluster.data], {
-    stdio: ['pipe', 'ignore', 'inherit'],
-  });
-  job.stdin.end('/open @bob\njob done\n');
+  const job = run(
+    parley,
+    ['chat', '--user', 'ann', '--port', String(cluster.port), '--data', cluster.data, '--chat', '@bob'],
+    {
+      stdio: ['pipe', 'ignore', 'inherit'],
+    },
+  );
+  job.stdin.end('job done\n');
   const again = startChat('ann');
   await bob.sees('job done');
   assert.equal((await job.ended).code, 0);

@@ -46,10 +46,9 @@ function pair(name, url, more) {
   // In the TLS case, pad the token so that the HTTP request headers need more than one TLS record.
   const token = cluster.token(chat, name === 'tls' ? { groups: 'g'.repeat(12140) } : {});
   const people = [
-    startProgram(parley, ['chat', '--url', url, '--token', token, '--linger', '600'], more),
+    startProgram(parley, ['chat', '--url', url, '--token', token, '--linger', '600', '--chat', `@${lib}`], more),
     startProgram(join(dir, 'library'), ['relay', url, cluster.token(lib), chat], more),
   ];
-  people[0].stdin.write(`/open @${lib}\n`);
   people.sent = 0;
   people.details = () => people.map((one) => one.out.slice(-1500)).join('\n----\n');
   people.talk = async (upto) => {

@@ -20,6 +20,7 @@ typedef struct talk_file_job { /* one upload or download */
 
 typedef struct talk_chat_conf {
     bool tty;                                   /* interactive mode: input is already echoed on the screen */
+    bool text_only;                             /* every input line is sent as it is, even if it starts with / */
     void (*print)(void *arg, const char *text); /* prints complete lines */
     /* Called when all inbox entries up to the cursor have been printed. May be NULL. */
     void (*stored)(void *arg, client_cursor cursor);
@@ -44,6 +45,8 @@ void talk_chat_set_session(talk_chat *chat, client_session *session);
 
 /* Processes one input line, without its newline. Returns false after /quit. */
 bool talk_chat_line(talk_chat *chat, const char *line);
+/* Opens a chat as /open does. Call it only while talk_chat_busy is false. */
+void talk_chat_open_named(talk_chat *chat, const char *name);
 /* Returns true if the next input line (`line`, with its newline) must wait. A line waits while a request that it may
  * depend on is pending, such as a request that creates a chat or changes a name. */
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line);

@@ -151,7 +151,8 @@ void talk_chat_open_failed(talk_chat *chat)
 bool talk_chat_need_open(talk_chat *chat)
 {
     if (!chat->open[0]) {
-        talk_chat_fail(chat, "no chat is open (/list, /open CHAT or /open @user)");
+        talk_chat_fail(chat, "no chat is open (%s)",
+                       chat->conf.text_only ? "check --chat" : "/list, /open CHAT or /open @user");
     }
     return chat->open[0] != '\0';
 }
@@ -189,36 +190,45 @@ static bool do_list(talk_chat *chat, char *rest)
     return true;
 }
 
-static bool do_open(talk_chat *chat, char *rest)
+void talk_chat_open_named(talk_chat *chat, const char *name)
 {
-    bool next = !rest[0] && chat->conf.tty;
+    bool next = !name[0] && chat->conf.tty;
     talk_room *room = NULL;
     if (next) {
         room = talk_unread_newest(chat, UINT64_MAX);
-    } else if (!talk_chat_find_room(chat, rest, &room)) {
+    } else if (!talk_chat_find_room(chat, name, &room)) {
         talk_chat_open_failed(chat);
-        return true;
+        return;
     } else if (!room && chat->conf.tty) {
-        room = talk_chat_find_by_prefix(chat, rest);
+        room = talk_chat_find_by_prefix(chat, name);
     }
     if (room) {
         talk_chat_load(chat, room);
     } else if (next) {
         talk_chat_print(chat, "(no unread messages)");
-    } else if (rest[0] == '@' && mesh_id_user_valid(rest + 1)) {
+    } else if (name[0] == '@' && mesh_id_user_valid(name + 1)) {
         talk_chat_set_open(chat, "");
-        snprintf(chat->open_peer, sizeof chat->open_peer, "%s", rest + 1);
+        snprintf(chat->open_peer, sizeof chat->open_peer, "%s", name + 1);
         talk_presence_watch(chat);
         talk_users_check(chat, (char *[]){ chat->open_peer }, 1);
-        talk_chat_print(chat, "-- %s --", rest);
-    } else if (mesh_id_valid(rest)) {
+        talk_chat_print(chat, "-- %s --", name);
+    } else if (mesh_id_valid(name)) {
         /* The chat list does not contain this ID, but the chat may still exist. Request its history, and open the
          * chat if that succeeds. */
-        ask_page(chat, rest, 0, OPEN_PAGE, TALK_PENDING_OPEN, rest);
+        ask_page(chat, name, 0, OPEN_PAGE, TALK_PENDING_OPEN, name);
     } else {
         talk_chat_open_failed(chat);
-        talk_chat_fail(chat, "usage: /open CHAT, /open @user, or /open NUMBER from /list");
+        if (chat->conf.text_only) {
+            talk_chat_fail(chat, "--chat: no chat is named %s", name);
+        } else {
+            talk_chat_fail(chat, "usage: /open CHAT, /open @user, or /open NUMBER from /list");
+        }
     }
+}
+
+static bool do_open(talk_chat *chat, char *rest)
+{
+    talk_chat_open_named(chat, rest);
     return true;
 }
 
@@ -406,6 +416,10 @@ bool talk_chat_line(talk_chat *chat, const char *typed)
     }
     if (!mesh_utf8_valid((const uint8_t *)typed, strlen(typed), NULL)) {
         talk_chat_fail(chat, "not sent: the text is not valid UTF-8");
+        return true;
+    }
+    if (chat->conf.text_only) {
+        talk_chat_send(chat, typed, 0);
         return true;
     }
     if (typed[0] != '/' || typed[1] == '/') {

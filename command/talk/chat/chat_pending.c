@@ -191,7 +191,7 @@ static bool bypasses_wait(const talk_chat *chat, mesh_slice line)
 
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line)
 {
-    bool command = line.size > 0 && line.data[0] == '/';
+    bool command = !chat->conf.text_only && line.size > 0 && line.data[0] == '/';
     bool busy = !chat->greeted || !chat->listed_once || (chat->files && (command || !chat->conf.tty));
     for (const talk_pending *ask = chat->pending; ask && !busy; ask = ask->next) {
         busy = blocks_input(chat, ask, command);

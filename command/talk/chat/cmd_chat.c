@@ -29,7 +29,7 @@ static client_session_conf session_conf(const talk_state_file *saved, const char
 int cmd_chat_run(int argc, char **argv)
 {
     const char *url = NULL, *port = NULL, *dir = NULL, *token = NULL, *user = NULL, *name = NULL, *device = NULL,
-               *state = NULL, *linger = NULL, *json = NULL, *app = NULL, *tenant = NULL;
+               *state = NULL, *linger = NULL, *json = NULL, *app = NULL, *tenant = NULL, *chat = NULL, *commands = NULL;
     const cmd_option options[] = {
         { "user", "USER", "log in as this user, with a token signed by the key in the data directory", &user },
         { "name", "NAME", "with --user: display name of the user", &name },
@@ -42,6 +42,9 @@ int cmd_chat_run(int argc, char **argv)
         { "device", "ID", "device ID; each concurrent session needs its own (default: terminal, or pipe if piped)",
           &device },
         { "state", "FILE", "save the inbox cursor in this file and resume from it on the next start", &state },
+        { "chat", "CHAT", "open this chat, given as an ID, a name or @USER; piped lines are sent to it as text",
+          &chat },
+        { "commands", NULL, "run piped lines that start with / as commands; use it only for trusted input", &commands },
         { "json", NULL, "read and write protocol frames as JSON lines, for bots (see docs/clients/terminal.md)",
           &json },
         { "linger", "SECONDS", "keep receiving for this long after the end of input (default: 0)", &linger },
@@ -69,6 +72,12 @@ int cmd_chat_run(int argc, char **argv)
     }
     if (tenant != NULL && user == NULL) {
         return cmd_args_fail("--tenant requires --user; a token already names its tenant");
+    }
+    if (json != NULL && (chat != NULL || commands != NULL)) {
+        return cmd_args_fail("--json cannot be combined with --chat or --commands");
+    }
+    if (chat != NULL && chat[0] == '\0') {
+        return cmd_args_fail("--chat is empty: give a chat's ID or name, or @USER");
     }
     if (!cmd_args_tenant(tenant)) {
         return CMD_EXIT_USAGE;
@@ -101,9 +110,13 @@ int cmd_chat_run(int argc, char **argv)
     }
     mesh_loop_signals();
     client_session_conf conf = session_conf(&saved, made, device != NULL ? device : own.id);
-    const talk_shell_conf shell = {
-        .url = &target, .session = &conf, .state = &saved, .json = json != NULL, .linger = seconds * 1000
-    };
+    const talk_shell_conf shell = { .url = &target,
+                                    .session = &conf,
+                                    .state = &saved,
+                                    .json = json != NULL,
+                                    .chat = chat,
+                                    .commands = commands != NULL,
+                                    .linger = seconds * 1000 };
     code = talk_shell_run(&shell);
     free(made);
     talk_state_file_close(&saved);

@@ -41,6 +41,10 @@ typedef struct shell {
     mesh_ms end_at;
     mesh_ms linger;
     bool json;
+    bool text_only;      /* no input line is a command */
+    const char *to_open; /* the chat of --chat, until it has been opened */
+    bool rejects_input;  /* text_only is set without --chat, so a line can be neither sent nor run */
+    bool misused;        /* such a line has arrived */
     talk_state_file *state;
     uv_poll_t poll;
     uv_signal_t resumed, resized;
@@ -160,13 +164,39 @@ static void skip_bom(shell *sh)
     }
 }
 
+/* Skips empty lines, and ends the client at any other. It does not wait for the server. */
+static void reject_lines(shell *sh)
+{
+    while (sh->in.size > 0 && (sh->in.data[0] == '\r' || sh->in.data[0] == '\n')) {
+        mesh_buf_shift(&sh->in, 1);
+    }
+    if (sh->in.size > 0 && !sh->misused) {
+        sh->misused = true;
+        cmd_args_fail("piped input needs --chat CHAT to send it as text, or --commands to run its commands, such as "
+                      "/open; nothing was sent");
+    }
+}
+
+static void open_first_chat(shell *sh)
+{
+    if (sh->to_open && !talk_chat_busy(sh->chat, (mesh_slice){ 0 })) {
+        talk_chat_open_named(sh->chat, sh->to_open);
+        sh->to_open = NULL;
+    }
+}
+
 static void take_lines(shell *sh)
 {
     uint8_t *newline;
     if (sh->in.size > 0) {
         skip_bom(sh);
     }
-    while (!sh->ended && sh->in.size > 0 && (newline = memchr(sh->in.data, '\n', sh->in.size)) != NULL &&
+    if (sh->rejects_input && sh->begun) {
+        reject_lines(sh);
+    }
+    open_first_chat(sh);
+    while (!sh->ended && !sh->misused && sh->in.size > 0 &&
+           (newline = memchr(sh->in.data, '\n', sh->in.size)) != NULL &&
            !is_busy(sh, (size_t)(newline + 1 - sh->in.data))) {
         size_t size = (size_t)(newline - sh->in.data);
         size_t n = size > 0 && newline[-1] == '\r' ? size - 1 : size;
@@ -174,7 +204,7 @@ static void take_lines(shell *sh)
         take_line(sh, (char *)sh->in.data, n);
         mesh_buf_shift(&sh->in, size + 1);
     }
-    if (sh->eof && sh->in.size == 0) {
+    if (sh->eof && sh->in.size == 0 && (sh->to_open == NULL || sh->edit)) {
         end_input(sh);
     }
 }
@@ -273,7 +303,7 @@ static void watch_terminal(shell *sh, uv_signal_t *signal, int number)
 
 static bool finished(const shell *sh, mesh_ms now)
 {
-    if (mesh_loop_stopping() || client_session_state(sh->session) == CLIENT_STOPPED) {
+    if (sh->misused || mesh_loop_stopping() || client_session_state(sh->session) == CLIENT_STOPPED) {
         return true;
     }
     if (sh->eof && !sh->ended && now >= sh->end_at) {
@@ -330,6 +360,7 @@ static client_conn *begin(shell *sh, client_socket *cs, const client_url *url, c
     } else {
         sh->edit = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? talk_line_editor_new(complete, "/more", sh) : NULL;
         const talk_chat_conf chat = { .tty = sh->edit != NULL,
+                                      .text_only = sh->text_only,
                                       .print = print,
                                       .stored = stored,
                                       .hello = hello,
@@ -388,7 +419,10 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
 
     bool interactive = sh->edit != NULL;
     talk_line_editor_destroy(&sh->edit);
-    int code = report_outcome(sh, interactive) ? 0 : 1;
+    int code = CMD_EXIT_USAGE;
+    if (!sh->misused) {
+        code = report_outcome(sh, interactive) ? 0 : 1;
+    }
     talk_chat_destroy(&sh->chat);
     talk_json_mode_destroy(&sh->bot);
     sh->session = NULL;
@@ -407,6 +441,8 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
 
 int talk_shell_run(const talk_shell_conf *conf)
 {
-    shell sh = { .json = conf->json, .linger = conf->linger, .state = conf->state };
+    shell sh = { .json = conf->json, .linger = conf->linger, .state = conf->state, .to_open = conf->chat };
+    sh.text_only = !conf->json && !conf->commands && !isatty(STDIN_FILENO);
+    sh.rejects_input = sh.text_only && conf->chat == NULL;
     return talk(&sh, conf->url, conf->session);
 }

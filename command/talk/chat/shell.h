@@ -11,7 +11,9 @@ typedef struct talk_shell_conf { /* all pointers are borrowed */
     const client_session_conf *session;
     talk_state_file *state;
     bool json;
-    mesh_ms linger; /* how long to keep receiving after the end of input */
+    const char *chat; /* the chat to open first, as for /open, or NULL */
+    bool commands;    /* run the commands in input that is not a terminal */
+    mesh_ms linger;   /* how long to keep receiving after the end of input */
 } talk_shell_conf;
 
 /* Runs the client until its input has ended or it is stopped. Returns the exit code. */
