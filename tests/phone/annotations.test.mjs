@@ -102,6 +102,18 @@ test('a click waits for the connection, the outcome replaces the buttons, and a 
   await phone.gone(button('Decline'));
 });
 
+test('the menu of an approved message offers no edit', async (t) => {
+  const patch = await newPatcher('compliance');
+  const { phone, chat } = await openComplete(t, world, 'gia');
+  const { seq } = await call(world.server.token('gia'), 'send', { chat, body: 'Sell 10' });
+  await patch(chat, seq, { 'parley.outcome': 'Approved by compliance' });
+  await phone.see('Approved by compliance');
+  await phone.settle();
+  await phone.longPress(message('Sell 10'));
+  await phone.see('Copy text');
+  assert.deepEqual(phone.findAll('Edit'), []);
+});
+
 test('each card in a thread takes one click until the bot responds', async (t) => {
   const patch = await newPatcher('approver');
   const { phone, chat, seq: thread } = await openComplete(t, world, 'fay', { height: 1400 });

@@ -59,8 +59,12 @@ test('a pending change of the metadata cannot write an annotation', () => {
   /** @param {object} fields */
   const after = (fields) =>
     withChanges([message], [{ type: 'message.edit', atMs: 6, fields: { chat: 'g:team', seq: 2, ...fields } }])[0];
-  const { metadata, patchedKeys, unedited } = after({ metadata: { card: 2 }, patchedKeys: ['card'], unedited: true });
-  assert.deepEqual([metadata, patchedKeys, unedited], [{ card: 2 }, undefined, undefined]);
+  const { metadata, patchedKeys, unedited } = after({
+    metadata: { card: 2, own: 1 },
+    patchedKeys: ['own'],
+    unedited: true,
+  });
+  assert.deepEqual([metadata, patchedKeys, unedited], [{ card: 1, own: 1 }, ['card'], undefined]);
   assert.deepEqual(after({ metadataPatch: { card: 2 } }), message);
 });
 

@@ -197,3 +197,17 @@ test('a forged or forwarded card has no buttons, and a user who may not post can
   await bob('chat.rules', { chat, post: 'admin' });
   await button('Decline', { disabled: true }).waitFor();
 });
+
+test('neither the menu nor the Up key edits an approved message', async () => {
+  ({ chat } = await bob('chat.create', { name: 'Trades', members: ['ann'] }));
+  const { seq } = await ann('send', { chat, body: 'Sell 10' });
+  await patch(seq, { 'parley.outcome': 'Approved by compliance' });
+  await openChat(page, 'Trades');
+  await see('.bubble.mine', 'Approved by compliance');
+  await choose(page, 'Sell 10');
+  await page.getByRole('menuitem', { name: 'Copy text' }).waitFor();
+  assert.equal(await page.getByRole('menuitem', { name: 'Edit' }).count(), 0);
+  await page.keyboard.press('Escape');
+  await page.press('#text', 'ArrowUp');
+  assert.equal(await page.inputValue('#text'), '');
+});

@@ -7,6 +7,7 @@ import { arrivalText } from '../../web/client/view/arrivals.js';
 import { previewOf } from '../../web/client/view/chat_list.js';
 import { isRead, linesOf } from '../../web/client/view/lines.js';
 import { isEdited, isTextWithheld } from '../../web/client/view/media/metadata.js';
+import { isEditable } from '../../web/client/view/roles.js';
 import { quotedMessage, shownOf } from '../../web/client/view/shown.js';
 import { setTranslations } from '../../web/client/view/texts.js';
 import { translationOf } from '../../web/client/view/translations.js';
@@ -176,4 +177,13 @@ test('a text counts as withheld only if it has changed since the user left', () 
     { deleted: true },
   ])
     assert.ok(!isTextWithheld({ ...withheld, ...change }), JSON.stringify(change));
+});
+
+test('buttons or an outcome make a message uneditable, unless its sender wrote those keys', () => {
+  const chat = { rules: DEFAULT_RULES };
+  for (const metadata of [{ 'parley.buttons': [YES] }, { 'parley.buttons': [] }, { 'parley.outcome': 'Approved' }]) {
+    assert.equal(isEditable(chat, patched(metadata)), false);
+    assert.equal(isEditable(chat, patched(metadata, { patchedKeys: undefined })), true);
+  }
+  assert.equal(isEditable(chat, translated({ de: 'Hallo' })), true);
 });

@@ -15,15 +15,16 @@ export const isChange = ({ type }) => type in KINDS;
 const TRANSLATIONS = 'parley.translations';
 
 /**
- * An edit keeps the annotations, unless it replaces the metadata. Translations of the previous text are removed.
+ * An edit keeps the annotations, which win over keys of its own metadata. A new text removes the translations.
  * @param {Message} message
- * @param {import('./protocol.js').Metadata} [given] The edit's metadata.
+ * @param {OutboxItem['fields']} edit
  */
-function metadataAfterEdit({ metadata, patchedKeys }, given) {
-  if (given || !patchedKeys) return { metadata: metadataAfter(metadata, given), patchedKeys: undefined };
-  const { [TRANSLATIONS]: _, ...rest } = metadata ?? {};
-  const keys = patchedKeys.filter((key) => key !== TRANSLATIONS);
-  return { metadata: metadataAfter(undefined, rest), patchedKeys: keys.length > 0 ? keys : undefined };
+function metadataAfterEdit({ metadata, patchedKeys = [], encrypted }, edit) {
+  const annotations = Object.entries(metadata ?? {}).filter(([key]) => patchedKeys.includes(key));
+  const merged = { ...(edit.metadata ?? metadata), ...Object.fromEntries(annotations) };
+  if (edit.body !== undefined && !edit.metadataOnly && !encrypted) delete merged[TRANSLATIONS];
+  const keys = patchedKeys.filter((key) => key in merged);
+  return { metadata: metadataAfter(undefined, merged), patchedKeys: keys.length > 0 ? keys : undefined };
 }
 
 /** @param {Message} message @param {OutboxItem} item @returns {Message} */
@@ -40,7 +41,7 @@ function after(message, { type, fields, atMs }) {
     ...fields,
     ...kept,
     body: fields.body ?? message.body,
-    ...metadataAfterEdit(message, fields.metadata),
+    ...metadataAfterEdit(message, fields),
     unedited: undefined,
     chat: message.chat,
     seq: 1,

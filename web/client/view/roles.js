@@ -3,6 +3,7 @@
 /** @typedef {import('../index.js').Chat} Chat */
 
 export const RANKS = { owner: 1, admin: 2, member: 3, none: 4 };
+const CARD_KEYS = ['parley.buttons', 'parley.outcome'];
 
 /** @param {Chat} chat */
 export const isAdminOrOwner = ({ kind, role }) => kind === 'group' && (role === 'owner' || role === 'admin');
@@ -20,13 +21,15 @@ export const isPermitted = ({ kind, role, rules, restriction }, action) =>
  */
 export const outranks = (chat, role = 'member') => isAdminOrOwner(chat) && RANKS[chat.role] < RANKS[role];
 /**
- * Returns false for a message that an agent has sent, whose text is unreadable, or that was sent before its chat was encrypted.
+ * Returns false for a message that an agent has sent, that has buttons or an outcome, whose text is unreadable, or that
+ * was sent before its chat was encrypted.
  * @param {Chat} chat
  * @param {import('../index.js').Message} message
  */
-export const isEditable = (chat, { encrypted, undecryptable, stream, poll, via }) =>
+export const isEditable = (chat, { encrypted, undecryptable, stream, poll, via, patchedKeys }) =>
   !poll &&
   !via &&
+  !patchedKeys?.some((key) => CARD_KEYS.includes(key)) &&
   stream !== 'open' &&
   !chat.rules.locks?.editing &&
   (!chat.encrypted || Boolean(encrypted && !undecryptable));

@@ -37,11 +37,13 @@ internal fun Message.names(user: String) = user == sender || user == quote?.send
 internal fun Message.hasOwnReaction(reaction: String) = reactions.any { it.mine && it.matches(reaction) }
 internal fun Message.patch(vararg fields: Field) = Message(json.patch(*fields))
 
-/** An edit keeps the annotations, unless it has [given] metadata. Translations of the previous text are removed. */
-internal fun Message.metadataAfterEdit(given: Any?): Array<Field> = if (given != null || patchedKeys.isEmpty()) {
-    arrayOf("metadata" to (given ?: json["metadata"]), "patched_keys" to null)
-} else {
-    arrayOf("metadata" to metadata - TRANSLATIONS, "patched_keys" to patchedKeys - TRANSLATIONS)
+/** An edit keeps the annotations, which win over keys of its own metadata. A new text removes the translations. */
+internal fun Message.metadataAfterEdit(edit: Item): Array<Field> {
+    val own = edit.frame.childOrNull("metadata") ?: metadata
+    val merged = own + metadata.filterKeys { it in patchedKeys }
+    val kept = if (edit.editsText && !endToEnd) merged - TRANSLATIONS else merged
+    val keys = patchedKeys.filter { it in kept }
+    return arrayOf("metadata" to kept.takeIf { it.isNotEmpty() }, "patched_keys" to keys.takeIf { it.isNotEmpty() })
 }
 
 internal fun Message.asDeleted(): Message {

@@ -106,7 +106,7 @@ internal class Overlay(private val items: List<Item>, private val me: String, co
             "body" to if (keepsText) message.body else frame["body"],
             "edited_ms" to item.createdMs,
             "unedited" to null,
-            *message.metadataAfterEdit(frame["metadata"]),
+            *message.metadataAfterEdit(item),
             "users" to listOf(me).takeIf { frame.bool("for_me") },
         )
         return message.after(entry, me)

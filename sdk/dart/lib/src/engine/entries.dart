@@ -44,13 +44,15 @@ extension Entries on Message {
   /// Returns a copy with these fields. Null removes a field.
   Message patch(Json fields) => Message.fromJson(writeFields({...json, ...fields}));
 
-  /// An edit keeps the annotations, unless it has [given] metadata. Translations of the previous text are removed.
-  Json metadataAfterEdit(Object? given) {
-    if (given != null || patchedKeys.isEmpty) return {'metadata': given ?? json['metadata'], 'patched_keys': null};
-    return {
-      'metadata': {...metadata}..remove(_translations),
-      'patched_keys': patchedKeys.where((key) => key != _translations).toList(),
+  /// An edit keeps the annotations, which win over keys of the [given] metadata. A new text removes the translations.
+  Json metadataAfterEdit(Object? given, {required bool editsText}) {
+    final merged = <String, Object?>{
+      ...(given is Json ? given : metadata),
+      for (final key in patchedKeys.where(metadata.containsKey)) key: metadata[key],
     };
+    if (editsText && !endToEnd) merged.remove(_translations);
+    final keys = patchedKeys.where(merged.containsKey).toList();
+    return {'metadata': merged.isEmpty ? null : merged, 'patched_keys': keys.isEmpty ? null : keys};
   }
 
   Message asDeleted() {

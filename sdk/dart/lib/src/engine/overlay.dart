@@ -115,7 +115,7 @@ final class Overlay {
       'sender': _me,
       'edited_ms': item.createdMs,
       'unedited': null,
-      ...message.metadataAfterEdit(frame['metadata']),
+      ...message.metadataAfterEdit(frame['metadata'], editsText: item.editsText),
       if (frame['for_me'] == true) 'users': [_me],
       if (keepsText) 'body': message.body,
       if (keepsText || item.keepsMentions) ...{'mentions': message.mentions, 'mention_all': message.mentionAll},

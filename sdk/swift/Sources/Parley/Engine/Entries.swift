@@ -38,13 +38,15 @@ extension Message {
   func names(_ user: String) -> Bool { sender == user || quote?.sender == user || (users + mentions).contains(user) }
   func hasOwnReaction(_ text: String) -> Bool { reactions.contains { $0.mine && $0.matches(text) } }
 
-  /// An edit keeps the annotations, unless its `frame` has metadata. Translations of the previous text are removed.
-  func metadataAfterEdit(_ frame: JSONObject) -> Fields {
-    if frame["metadata"] != nil || patchedKeys.isEmpty {
-      return ["metadata": frame["metadata"] ?? json["metadata"], "patched_keys": nil]
-    }
-    let keys = patchedKeys.filter { $0 != translations }
-    return ["metadata": metadata.patched([translations: nil]), "patched_keys": keys]
+  /// An edit keeps the annotations, which win over keys of its own metadata. A new text removes the translations.
+  func metadataAfterEdit(_ edit: OutboxItem) -> Fields {
+    var merged: JSONObject = edit.frame.get("metadata", or: metadata)
+    for key in patchedKeys { merged[key] = metadata[key] }
+    if edit.editsText, !endToEnd { merged[translations] = nil }
+    let keys = patchedKeys.filter { merged[$0] != nil }
+    let kept: JSONObject? = merged.keys.isEmpty ? nil : merged
+    let keptKeys: [String]? = keys.isEmpty ? nil : keys
+    return ["metadata": kept, "patched_keys": keptKeys]
   }
 
   /// Deletes the message for this user only.

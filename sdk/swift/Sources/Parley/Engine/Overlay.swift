@@ -103,7 +103,7 @@ struct Overlay {
       "kind": kind, "seq": message.asOf + 1, "ref_seq": item.seq, "sender": me, "edited_ms": item.createdMs,
       "unedited": nil,
     ])
-    entry = entry.patched(message.metadataAfterEdit(item.frame))
+    entry = entry.patched(message.metadataAfterEdit(item))
     if item.frame.get("for_me", or: false) { entry = entry.patched(["users": [me]]) }
     if message.endToEnd, message.seq == item.seq {
       entry = Message(json: endToEndKeys.reduce(into: entry.json) { $0[$1] = message.json[$1] })
