@@ -228,8 +228,8 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_THREAD_ONLY, "mention_all: cannot be set on a thread-only reply" },
         { FAULT_DETAIL_EXPECTED, "if_metadata: does not match the current metadata, so nothing was changed" },
         { FAULT_DETAIL_TEXT_EDITED, "if_text_seq: the message was edited after that entry, so nothing was changed" },
-        { FAULT_DETAIL_PATCHED,
-          "metadata_patch: the result exceeds the limit of 8192 bytes for a message, or 2048 for a chat" },
+        { FAULT_DETAIL_PATCHED, "metadata_patch: the result exceeds the limit of 8192 bytes for a message's "
+                                "annotations, or 2048 for a chat" },
         { FAULT_DETAIL_EXISTS,
           "disappear_s, locks: this chat already exists without that timer or those locks; set them with chat.rules" },
         { FAULT_DETAIL_BLOCKED, "You have blocked this user." },
@@ -254,6 +254,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_PINS, "seq: the chat has 50 pinned messages, which is the limit" },
         { FAULT_DETAIL_LISTED, "listed: requires the rule join = anyone, and a chat that is not encrypted" },
         { FAULT_DETAIL_POLL_EDIT, "A poll cannot be edited. Delete it and send a new one." },
+        { FAULT_DETAIL_CARD, "A message with buttons or an outcome cannot be edited. Send a new one." },
         { FAULT_DETAIL_POLL_ENDED, "The poll has ended, so its votes cannot change." },
         { FAULT_DETAIL_NO_OPTION, "reaction: a poll accepts only the number emoji of its options" },
         { FAULT_DETAIL_CHOICES, "reaction: the poll allows no further vote; remove an earlier one first" },

@@ -17,5 +17,8 @@ bool edge_metadata_accept_patch(const edge_ctx *ctx, const char *text, char **ou
 /* Checks the field if_metadata, which is `text`, and its combination with the request's other two fields. */
 bool edge_metadata_accept_condition(const edge_ctx *ctx, const char *metadata, const char *patch, const char *text,
                                     char **out);
+/* Returns the value of Change.by_user and StreamWrite.by_user. A moderated request of a backend has a user's
+ * content. */
+bool edge_metadata_is_by_user(const edge_ctx *ctx);
 
 #endif

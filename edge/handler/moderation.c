@@ -349,7 +349,7 @@ static void add_original(const edge_ctx *ctx, edge_held_message *held, const Mes
     of->checked = true;
     if (original != NULL && mesh_forward_source_obstacle(original) == NULL) {
         of->checked_version = mesh_forward_source_version(original);
-        mesh_forward_source_copy(original, msg->send_more);
+        mesh_forward_source_copy(ctx->turn->arena, original, msg->send_more);
     }
     mesh_buf packed = { 0 };
     mesh_wire_pack(msg, &packed);

@@ -40,6 +40,9 @@
 
 /* Replaces MESH_METADATA_MAX for messages from feature level 11 on. Danger: both limit the result of a patch. */
 #define MESH_MESSAGE_METADATA_MAX 8192
+/* Bytes of a message's annotations, as an object of their own. From feature level 17 on, they do not count toward
+ * MESH_MESSAGE_METADATA_MAX. Danger: limits the result of a patch. */
+#define MESH_ANNOTATIONS_MAX 8192
 
 /* Byte limit of a name with up to max characters. A character is a grapheme cluster, which only the edge can count
  * (edge/common/unicode.h). Other nodes check only this limit. */

@@ -62,7 +62,8 @@ uint64_t mesh_dedupe_hash(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_b
     case MESH__MSG__BODY_CHANGE: {
         Mesh__Change content = *msg->change;
         content.user_name = empty;
-        content.limit_ms = 0; /* the edge adds this limit from its settings, so it may differ in a retry */
+        content.limit_ms = 0;    /* the edge adds this limit from its settings, so it may differ in a retry */
+        content.by_user = false; /* it depends on the cluster's level, which may rise before a retry */
         omit_ciphertext(&content.epoch, &content.body);
         return mesh_dedupe_hash_all(key, msg->body_case, &content, scratch);
     }

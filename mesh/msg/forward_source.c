@@ -1,7 +1,10 @@
 /* The rules for the original of a forwarded message that edges and routers share. */
 #include "mesh/msg/forward_source.h"
 
+#include <string.h>
+
 #include "mesh/msg/content_check.h"
+#include "mesh/msg/metadata_patch.h"
 #include "mesh/msg/stream_entry.h"
 #include "mesh/wire/fault.h"
 
@@ -50,11 +53,15 @@ uint64_t mesh_forward_source_version(const Mesh__Entry *original)
     return original->edited_seq + 1;
 }
 
-void mesh_forward_source_copy(const Mesh__Entry *original, Mesh__Send *send)
+void mesh_forward_source_copy(mesh_arena *arena, const Mesh__Entry *original, Mesh__Send *send)
 {
     send->content_type = original->content_type;
     send->body = original->body;
     send->metadata = original->metadata;
+    if (strlen(original->metadata) > MESH_MESSAGE_METADATA_MAX) {
+        send->metadata =
+            mesh_metadata_patch_without(arena, original->metadata, original->patched_keys, original->n_patched_keys);
+    }
     send->n_attachments = original->n_attachments;
     send->attachments = original->attachments;
 }

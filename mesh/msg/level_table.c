@@ -13,6 +13,8 @@ const mesh_level_rule mesh_level_table[] = {
     { &mesh__msg__descriptor, "devices_read", STORE_GROUP_LEVEL_V2_1, "devices", 0 },
     { &mesh__msg__descriptor, "device_list", 0, "device_list", 0 },
     { &mesh__fault__descriptor, "revoked_ms", 0, "revoked_ms", 0 },
+    { &mesh__change__descriptor, "by_user", STORE_GROUP_LEVEL_V2_1, "protected_annotations", 0 },
+    { &mesh__stream_write__descriptor, "by_user", STORE_GROUP_LEVEL_V2_1, "protected_annotations", 0 },
     { &mesh__quote__descriptor, "via", 0, "via", 0 },
     { &mesh__forwarded__descriptor, "via", 0, "via", 0 },
     { &mesh__tenant_set__descriptor, "erased", STORE_GROUP_LEVEL_V2_1, "close_tenants", 0 },

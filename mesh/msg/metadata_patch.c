@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/base/alloc.h"
+#include "mesh/base/buf.h"
 #include "mesh/base/num.h"
 
 #define INTEGER "-0123456789"
@@ -141,6 +142,26 @@ size_t mesh_metadata_patch_keys(mesh_arena *arena, const char *before, const cha
     }
     free(all);
     return n_keys;
+}
+
+char *mesh_metadata_patch_removal(mesh_arena *arena, char *const *keys, size_t n_keys)
+{
+    mesh_buf text = { 0 };
+    mesh_buf_puts(&text, "{");
+    for (size_t i = 0; i < n_keys; i++) {
+        mesh_buf_printf(&text, "%s%s:null", i > 0 ? "," : "", keys[i]);
+    }
+    mesh_buf_put(&text, "}", sizeof "}");
+    char *patch = mesh_arena_strdup(arena, (const char *)text.data);
+    mesh_buf_fini(&text);
+    return patch;
+}
+
+char *mesh_metadata_patch_without(mesh_arena *arena, char *metadata, char *const *keys, size_t n_keys)
+{
+    const char *removal = mesh_metadata_patch_removal(arena, keys, n_keys);
+    (void)mesh_metadata_patch_apply(arena, &metadata, removal, "", SIZE_MAX); /* it has no condition and no limit */
+    return metadata;
 }
 
 char *mesh_metadata_patch_detail(mesh_fault fault)

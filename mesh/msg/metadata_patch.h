@@ -15,6 +15,10 @@ mesh_fault mesh_metadata_patch_apply(mesh_arena *arena, char **metadata_p, const
 /* Lists the keys of the object `before` and those that `patch` sets, without those that it removes. They are sorted,
  * keep their quotes and escapes, and are in arena. Returns their number. */
 size_t mesh_metadata_patch_keys(mesh_arena *arena, const char *before, const char *patch, char ***keys_p);
+/* Returns the patch that removes `keys`, which have their quotes and escapes. It is in arena. */
+char *mesh_metadata_patch_removal(mesh_arena *arena, char *const *keys, size_t n_keys);
+/* Returns `metadata` without these keys, or "{}" if none is left. The result is in arena. */
+char *mesh_metadata_patch_without(mesh_arena *arena, char *metadata, char *const *keys, size_t n_keys);
 /* Returns the FAULT_DETAIL_* keyword for those two errors, and "" for any other. */
 char *mesh_metadata_patch_detail(mesh_fault fault);
 

@@ -102,6 +102,7 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_THREAD_ONLY "thread_only" /* invalid: the edit would add mention_all to a thread-only reply */
 #define FAULT_DETAIL_LISTED "listed"           /* invalid: the chat to list is closed or encrypted */
 #define FAULT_DETAIL_POLL_EDIT "poll_edit"     /* denied: the message to edit is a poll */
+#define FAULT_DETAIL_CARD "card"               /* denied: the message to change has buttons or an outcome */
 #define FAULT_DETAIL_POLL_ENDED "poll_ended"   /* denied: the poll has ended */
 #define FAULT_DETAIL_NO_OPTION "no_option"     /* invalid: the reaction is not an option of the poll */
 #define FAULT_DETAIL_CHOICES "choices"         /* invalid: the user has no vote left in the poll */

@@ -67,7 +67,7 @@ void router_forward_read(const mesh_turn *turn, router_core *core, const router_
     of->checked = false;
     of->checked_version = 0;
     if (entry) {
-        mesh_forward_source_copy(entry, msg->send_more);
+        mesh_forward_source_copy(turn->arena, entry, msg->send_more);
         mesh_forward_source_credit(entry, of);
     } else {
         msg->send_more->n_attachments = 0;

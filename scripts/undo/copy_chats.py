@@ -14,8 +14,7 @@ from itertools import takewhile
 
 import state_fields
 from api import Api, Json, Rejected
-from message_fields import IMPORTED
-from message_losses import losses
+from message_losses import imported_fields, losses
 from source import Skipped, Source
 
 BATCH_MESSAGES = 200
@@ -215,7 +214,7 @@ class Copy:
             self.losses[loss].append(f"seq {message['seq']}")
         if self._seq_of(message):
             return
-        fields = {name: message[name] for name in IMPORTED if name in message}
+        fields = imported_fields(message)
         fields["client_msg_id"] = self._id_of(message["message_id"])
         if message.get("thread_only"):
             fields["thread_only"] = True

@@ -38,7 +38,7 @@ test('a claim keeps other keys, and only its retry succeeds again', async () => 
 
 test('the size limit applies to the result of a patch', async () => {
   const chat = await create({ metadata: { a: 1 } });
-  const { seq } = await call('send', { chat, body: 'text', metadata: { a: 1 } });
+  const { seq } = await call('send', { chat, body: 'text', metadataPatch: { a: 1 } });
   for (const [type, target, limit] of [
     ['chat.update', { chat }, 2048],
     ['message.edit', { chat, seq, metadataOnly: true }, 8192],

@@ -90,8 +90,83 @@ test('a sender cannot forge an annotation', async () => {
   await patch(sent, card);
   const forward = await as('bob', 'send', { chat, forward: { chat, seq: sent.seq } });
   assert.equal((await read('ann', forward)).patched_keys, undefined);
-  await as('bob', 'message.edit', { chat, seq: sent.seq, metadata: { 'parley.buttons': [] } });
-  assert.equal((await read('ann', sent)).patched_keys, undefined);
+});
+
+test('a user cannot edit a message with buttons or an outcome, but the backend can', async () => {
+  const chat = await newGroup('gus', 'hal');
+  const gus = server.token('gus');
+  for (const card of [{ 'parley.buttons': [{ id: 'yes', label: 'Yes' }] }, { 'parley.outcome': 'Approved' }]) {
+    const sent = await as('gus', 'send', { chat, body: 'Sell 1', metadata: card });
+    const at = { chat, seq: sent.seq };
+    await as('gus', 'message.edit', { ...at, body: 'Sell 10' }); // her own key of that name is no annotation
+    await patch(sent, card);
+    const approved = await read('hal', sent);
+    for (const [token, fields] of [
+      [gus, { body: 'Sell 10000' }],
+      [gus, { body: 'Sell 10000', metadata: {} }],
+      [gus, { metadata: { amount: 10000 } }],
+      [plainKey, { as: 'gus', moderated: true, body: 'Sell 10000' }],
+    ]) {
+      const { name, message } = await attempt(token, 'message.edit', { ...at, ...fields });
+      assert.equal(name, 'denied');
+      assert.match(message, /buttons or an outcome/);
+    }
+    assert.deepEqual(await read('hal', sent), approved);
+
+    await call(plainKey, 'message.edit', { ...at, as: 'gus', body: 'Sell 11' });
+    await call(server.token('gus', { app: true }), 'message.edit', { ...at, body: 'Sell 12' });
+    await patch(sent, { 'parley.buttons': null, 'parley.outcome': null });
+    await as('gus', 'message.edit', { ...at, body: 'Sell 13' });
+  }
+});
+
+test('a user cannot continue a stream that has an outcome', async () => {
+  const chat = await newGroup('ida', 'hal');
+  const { seq } = await as('ida', 'send', { chat, stream: true });
+  const first = { chat, seq, index: 1, text: 'Sell 10' };
+  await as('ida', 'stream.append', first);
+  const metadata_patch = { 'parley.outcome': 'Approved' };
+  await call(plainKey, 'stream.append', { as: 'ida', chat, seq, index: 2, metadata_patch });
+  await as('ida', 'stream.append', first); // a retry
+  const denied = await attempt(server.token('ida'), 'stream.append', { chat, seq, index: 3, text: '000' });
+  assert.match(denied.message, /buttons or an outcome/);
+  await as('ida', 'stream.finish', { chat, seq });
+  assert.equal((await read('hal', { chat, seq })).body, 'Sell 10');
+});
+
+test("a user's metadata leaves the annotations alone, and a backend's replaces them", async () => {
+  const chat = await newGroup('jan', 'hal');
+  const sent = await as('jan', 'send', { chat, body: 'Hello', metadata: { own: 1 } });
+  const annotations = { flag: 'spam', [TRANSLATIONS]: { de: 'Hallo' } };
+  await patch(sent, annotations);
+  async function edit(token, fields) {
+    await call(token, 'message.edit', { chat, seq: sent.seq, ...fields });
+    const { metadata, patched_keys } = await read('hal', sent);
+    return [metadata, patched_keys];
+  }
+  const [jan, keys] = [server.token('jan'), Object.keys(annotations)];
+  for (const flag of ['fine', null]) {
+    assert.deepEqual(await edit(jan, { metadata: { flag, other: null } }), [{ ...annotations, other: null }, keys]);
+  }
+  assert.deepEqual(await edit(jan, { metadata: {} }), [annotations, keys]);
+  assert.deepEqual(await edit(jan, { body: 'Bye', metadata: { own: 2 } }), [{ flag: 'spam', own: 2 }, ['flag']]);
+  assert.deepEqual(await edit(plainKey, { as: 'jan', metadata: { own: 3 } }), [{ own: 3 }, undefined]);
+});
+
+test('full metadata leaves room for full annotations, which a forward then omits', async () => {
+  const full = (key) => ({ [key]: 'x'.repeat(8192 - JSON.stringify({ [key]: '' }).length) });
+  const chat = await newGroup('kim', 'lou');
+  const sent = await as('kim', 'send', { chat, body: 'Hello', metadata: full('own') });
+  const forward = async () => read('kim', await as('lou', 'send', { chat, forward: { chat, seq: sent.seq } }));
+  await patch(sent, full('note'));
+  assert.deepEqual((await read('lou', sent)).metadata, { ...full('own'), ...full('note') });
+  assert.match((await attempt(admin, 'message.edit', patchOf(sent, { a: 1 }))).message, /exceeds the limit of 8192/);
+  assert.deepEqual((await forward()).metadata, full('own'));
+
+  await as('kim', 'message.edit', { chat, seq: sent.seq, body: 'Bye', metadata: full('other') });
+  assert.deepEqual((await read('lou', sent)).metadata, { ...full('other'), ...full('note') });
+  await patch(sent, { note: 1, other: null });
+  assert.deepEqual((await forward()).metadata, { note: 1 });
 });
 
 test("a key without `admin` annotates only its user's messages, also when it sends them", async () => {
@@ -103,8 +178,8 @@ test("a key without `admin` annotates only its user's messages, also when it sen
   const other = await as('ann', 'send', { chat, body: 'mine' });
   assert.equal((await attempt(plainKey, 'message.edit', patchOf(other, { a: 1 }, { as: 'bot' }))).name, 'denied');
 
-  const tooLarge = { ...fields, metadata: { a: 'x'.repeat(5000) }, metadata_patch: { b: 'x'.repeat(5000) } };
-  assert.match((await attempt(plainKey, 'send', tooLarge)).message, /exceeds the limit of 8192/);
+  const large = { ...fields, metadata: { a: 'x'.repeat(5000) }, metadata_patch: { b: 'x'.repeat(5000) } };
+  assert.deepEqual(Object.keys((await read('ann', await call(plainKey, 'send', large))).metadata), ['a', 'b']);
 });
 
 test('polls and forwards can be annotated, but open streams cannot', async () => {

@@ -122,6 +122,13 @@ export async function tourFeatures(cluster, phase) {
     await call(owner, 'message.edit', { chat, seq, metadata: { phase, edited: true } });
     const translation = { metadata_only: true, metadata_patch: { 'parley.translations': { de: 'Text' } } };
     await call(owner, 'message.edit', { chat, seq, ...translation }, { app: true });
+    // From level 17 on, a user's metadata keeps the annotations, which have their own limit and can forbid an edit.
+    const card = { chat, seq: await post(owner, { metadata: { large: 'x'.repeat(5000) } }), metadata_only: true };
+    await attempt(owner, 'message.edit', { ...card, metadata_patch: { note: 'x'.repeat(5000) } }, { app: true });
+    await call(owner, 'message.edit', { ...card, metadata_patch: { checked: true } }, { app: true });
+    await call(owner, 'message.edit', { ...card, metadata: { checked: false } });
+    await call(owner, 'message.edit', { ...card, metadata_patch: { 'parley.outcome': 'Approved' } }, { app: true });
+    await attempt(owner, 'message.edit', { chat, seq: card.seq, body: 'changed after its approval' });
     await call(owner, 'message.edit', { chat, seq, body: 'text', mentions: [admin, member] });
     await call(member, 'message.react', { chat, seq, reaction: '👍' });
     const poll = await call(owner, 'send', { chat, body: 'Lunch?', poll: { options: 2 } });

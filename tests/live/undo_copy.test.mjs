@@ -11,6 +11,8 @@ import { parley, tempDir } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { operate, startUndo, undo } from '../lib/undo.mjs';
 
+const LARGE = { own: 'x'.repeat(8000) };
+
 describe('undo copy', () => {
   const dir = tempDir('undo');
   const ids = {};
@@ -130,7 +132,7 @@ describe('undo copy', () => {
     await reply('a', gone);
     await reply('b', lost);
     await reply('c', lost);
-    await say(chat, 'ann', 'quiet', { silent: true });
+    await say(chat, 'ann', 'quiet', { silent: true, metadata: LARGE, metadata_patch: { note: LARGE.own } });
     for (const seq of [gone, lost]) await live.call('message.delete', { chat, seq });
   }
 
@@ -192,6 +194,8 @@ describe('undo copy', () => {
       const { status, stderr } = await undo(['copy', chat], live, trial);
       assert.equal(status, 0, stderr);
       assert.match(stderr, /left out the mark of silent messages: seq \d+\n/);
+      assert.match(stderr, /left out annotations that do not fit into ordinary metadata: seq \d+\n/);
+      assert.deepEqual((await read({})).find(({ body }) => body === 'quiet').metadata, LARGE);
       assert.doesNotMatch(stderr, /the field/);
       assert.deepEqual(await texts({ main: true }), ['kept', 'quiet']);
       const roots = new Set((await read({})).flatMap(({ thread }) => thread ?? []));

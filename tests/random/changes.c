@@ -185,7 +185,7 @@ static void act_send(const workload *w)
     }
 }
 
-/* Edits a message as its author, and replaces its mentions. */
+/* Edits a message as its author, and replaces its mentions and sometimes its metadata. */
 static void act_edit(plan *p, const Client__Message *message)
 {
     char id[32], *mentioned = plan_client(p)->user;
@@ -196,6 +196,9 @@ static void act_edit(plan *p, const Client__Message *message)
     edit.body = new_text(p);
     edit.mentions = &mentioned;
     edit.n_mentions = plan_pick(p, 2);
+    if (p->texts % 4 == 0) {
+        edit.metadata = (char *)"{\"a\":3}";
+    }
     snprintf(id, sizeof id, "edit%u", p->texts);
     edit.client_msg_id = id;
     request.body_case = CLIENT__REQUEST__BODY_MESSAGE_EDIT;

@@ -249,6 +249,9 @@ static void replay_change(const model *m, model_chat *chat, uint64_t seq, const 
         e->mentions = sim_model_users(m, r->message_edit->mentions, r->message_edit->n_mentions) & chat->members;
         e->mention_all = r->message_edit->mention_all;
         e->edited_seq = e->text_seq = seq;
+        if (r->message_edit->metadata[0] != '\0') {
+            e->metadata = e->unlisted = sim_model_metadata(r->message_edit->metadata);
+        }
     } else if (r->body_case == CLIENT__REQUEST__BODY_MESSAGE_DELETE) {
         model_entry *e = &chat->entries[r->message_delete->seq];
         e->hidden |= r->message_delete->for_me ? sender : 0;

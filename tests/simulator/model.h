@@ -6,7 +6,8 @@
  * - Each text is unique and contains MODEL_TAG, followed by its number and "]".
  * - Reactions come from sim_model_reactions, and forwarded messages are not forwarded again.
  * - Only owners stream, one piece at a time. Streamed messages are not forwarded, and all streams end before the check.
- * - Metadata has the first MODEL_KEYS letters as keys, and digits as values. Only patches set it.
+ * - Metadata has the first MODEL_KEYS letters as keys, and digits as values. Only patches and edits set it.
+ *   All clients have `app` tokens, so the metadata of an edit replaces the annotations too.
  * - Only chat.create sets a timer, and all timers run out before the check.
  * - A poll ends at MODEL_POLL_ENDED_MS, or not during the run. chat.rules sets only `join` and `listed`.
  * - Users follow only threads that have a thread-only reply, read them up to a reply, and stay below their limits.
@@ -91,7 +92,7 @@ typedef struct model_entry {
     uint64_t deleted_seq;
     Client__StreamState stream;
     model_metadata metadata;
-    model_metadata unlisted; /* the part of `metadata` that was patched before the upgrade, and is no annotation */
+    model_metadata unlisted; /* the part of `metadata` that is from an edit, or from a patch before the upgrade */
     model_poll poll;
     bool pinned, mention_all, silent, thread_only, keep_unread;
     model_users mentions, hidden, reacted[MODEL_REACTIONS];

@@ -94,6 +94,11 @@ static bool is_outdated_patch(const change *c)
            store_annotations_text_seq(c->message) > c->request->if_text_seq;
 }
 
+static bool is_user_edit_of_card(const change *c)
+{
+    return c->request->by_user && c->message != NULL && store_annotations_is_card(c->message);
+}
+
 /* A forward or an agent's message cannot be edited, because it is attributed to someone else. An imported system
  * message is the backend's text, even if it names an author. An edit of a poll would change the meaning of its votes.
  */
@@ -104,7 +109,7 @@ static mesh_fault check_edit(const store_fsm *fsm, const change *c)
     }
     bool is_backend_text = c->message->system && c->message->imported && !c->by->admin;
     bool is_attributed = c->message->forwarded != NULL || (c->message->via[0] != '\0' && !annotates(fsm, c));
-    if (!is_author(c) || is_backend_text || is_attributed || c->message->poll != NULL ||
+    if (!is_author(c) || is_backend_text || is_attributed || c->message->poll != NULL || is_user_edit_of_card(c) ||
         mesh_stream_entry_is_open(c->message) || !is_in_time(fsm, c) ||
         !store_permissions_may(c->chat, c->by, STORE_POST) ||
         (c->request->mention_all && !store_permissions_may_mention_all(c->chat, c->by))) {
@@ -204,12 +209,14 @@ static mesh_fault edit_metadata(store_fsm *fsm, const change *c)
 {
     const Mesh__Change *request = c->request;
     Mesh__Entry *entry = c->entry;
+    entry->metadata = c->message->metadata;
+    entry->n_patched_keys = c->message->n_patched_keys;
+    entry->patched_keys = c->message->patched_keys;
     if (request->metadata[0] != '\0' && request->metadata_patch[0] == '\0') {
-        entry->metadata = mesh_content_metadata_after(empty, request->metadata);
-    } else {
-        entry->metadata = c->message->metadata;
-        entry->n_patched_keys = c->message->n_patched_keys;
-        entry->patched_keys = c->message->patched_keys;
+        if (!request->by_user) { /* a backend replaces the annotations too */
+            entry->n_patched_keys = 0;
+        }
+        store_annotations_set_metadata(fsm->arena, entry, request->metadata);
     }
     if (!request->metadata_only) {
         store_annotations_remove_translations(fsm, entry);
@@ -572,6 +579,7 @@ static char *detail_of(store_fsm *fsm, change *c, mesh_fault fault)
     static char late[] = FAULT_DETAIL_LATE, reactions[] = FAULT_DETAIL_REACTIONS, pins[] = FAULT_DETAIL_PINS;
     static char streaming[] = FAULT_DETAIL_STREAMING, no_body[] = FAULT_DETAIL_NO_BODY;
     static char thread_only[] = FAULT_DETAIL_THREAD_ONLY, text_edited[] = FAULT_DETAIL_TEXT_EDITED;
+    static char card[] = FAULT_DETAIL_CARD;
     char *poll_detail = poll_detail_of(fsm, c, fault);
     if (poll_detail != NULL) {
         return poll_detail;
@@ -579,6 +587,9 @@ static char *detail_of(store_fsm *fsm, change *c, mesh_fault fault)
     if (fault == FAULT_DENIED && c->request->op == MESH__CHANGE_OP__CHANGE_EDIT && c->message != NULL &&
         mesh_stream_entry_is_open(c->message)) {
         return streaming;
+    }
+    if (fault == FAULT_DENIED && is_user_edit_of_card(c) && is_author(c)) {
+        return card;
     }
     if (fault == FAULT_CONFLICT && is_outdated_patch(c)) {
         return text_edited;

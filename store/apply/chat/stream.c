@@ -379,8 +379,18 @@ static mesh_fault authorize_stop(store_fsm *fsm, const stream *s)
     return fault == FAULT_NONE && strcmp(question->sender, s->request->user) != 0 ? FAULT_DENIED : fault;
 }
 
+static bool is_user_piece_of_card(const stream *s)
+{
+    return s->request->by_user && s->message != NULL && strcmp(s->message->sender, s->request->user) == 0 &&
+           mesh_stream_entry_is_open(s->message) && s->request->index > s->message->pieces &&
+           store_annotations_is_card(s->message);
+}
+
 static mesh_fault authorize(store_fsm *fsm, const stream *s)
 {
+    if (is_user_piece_of_card(s)) {
+        return FAULT_DENIED;
+    }
     if (strcmp(s->message->sender, s->request->user) == 0) {
         bool appends = s->request->state == MESH__STREAM_STATE__STREAM_OPEN || s->request->metadata_patch[0] != '\0';
         return !appends || store_bans_may_post(fsm, s->chat, s->by, fsm->stamp) ? FAULT_NONE : FAULT_DENIED;
@@ -431,6 +441,7 @@ static void respond(store_fsm *fsm, const stream *s, Mesh__Msg *answer)
 void store_stream_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     static char piece[] = FAULT_DETAIL_PIECE, slow[] = FAULT_DETAIL_NO_STREAM, finished[] = FAULT_DETAIL_FINISHED;
+    static char card[] = FAULT_DETAIL_CARD;
     stream s = { .request = msg->stream_write };
     mesh_fault fault = find(fsm, &s);
     fault = fault == FAULT_NONE ? authorize(fsm, &s) : fault;
@@ -444,5 +455,8 @@ void store_stream_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
                             : fault == FAULT_CONFLICT    ? piece
                             : fault == FAULT_UNSUPPORTED ? slow
                                                          : mesh_metadata_patch_detail(fault);
+    if (fault == FAULT_DENIED && is_user_piece_of_card(&s)) {
+        answer->fault->detail = card;
+    }
     store_epoch_purge_rejected(fsm, s.request->chat, 0, answer);
 }

@@ -8,35 +8,65 @@
 #include "mesh/version.h"
 
 #define TRANSLATIONS "\"parley.translations\""
+#define BUTTONS "\"parley.buttons\""
+#define OUTCOME "\"parley.outcome\""
 
-/* Returns the patch that removes all annotations. */
-static char *removal_of(mesh_arena *arena, const Mesh__Entry *entry)
+/* Returns the object of the keys that are no annotations. */
+static char *ordinary_part(mesh_arena *arena, const Mesh__Entry *message)
 {
-    mesh_buf text = { 0 };
-    mesh_buf_puts(&text, "{");
-    for (size_t i = 0; i < entry->n_patched_keys; i++) {
-        mesh_buf_printf(&text, "%s%s:null", i > 0 ? "," : "", entry->patched_keys[i]);
-    }
-    mesh_buf_put(&text, "}", sizeof "}");
-    char *patch = mesh_arena_strdup(arena, (const char *)text.data);
-    mesh_buf_fini(&text);
-    return patch;
+    return mesh_metadata_patch_without(arena, message->metadata, message->patched_keys, message->n_patched_keys);
+}
+
+static char *annotated_part(mesh_arena *arena, const Mesh__Entry *message)
+{
+    char **keys;
+    const size_t n_keys = mesh_metadata_patch_keys(arena, ordinary_part(arena, message), "", &keys);
+    return mesh_metadata_patch_without(arena, message->metadata, keys, n_keys);
+}
+
+static bool parts_fit(mesh_arena *arena, const Mesh__Entry *message)
+{
+    return strlen(message->metadata) <= MESH_MESSAGE_METADATA_MAX ||
+           (strlen(ordinary_part(arena, message)) <= MESH_MESSAGE_METADATA_MAX &&
+            strlen(annotated_part(arena, message)) <= MESH_ANNOTATIONS_MAX);
 }
 
 mesh_fault store_annotations_patch(store_fsm *fsm, Mesh__Entry *message, const char *patch, const char *expected)
 {
-    char *metadata = message->metadata;
-    const mesh_fault fault =
-        mesh_metadata_patch_apply(fsm->arena, &metadata, patch, expected, MESH_MESSAGE_METADATA_MAX);
+    const size_t max = fsm->level >= STORE_GROUP_LEVEL_V2_1 ? SIZE_MAX : MESH_MESSAGE_METADATA_MAX;
+    Mesh__Entry result = *message;
+    const mesh_fault fault = mesh_metadata_patch_apply(fsm->arena, &result.metadata, patch, expected, max);
     if (fault != FAULT_NONE) {
         return fault;
     }
     if (fsm->level >= STORE_GROUP_LEVEL_V2 && !fsm->message.imports) {
-        const char *before = removal_of(fsm->arena, message);
-        message->n_patched_keys = mesh_metadata_patch_keys(fsm->arena, before, patch, &message->patched_keys);
+        const char *before = mesh_metadata_patch_removal(fsm->arena, message->patched_keys, message->n_patched_keys);
+        result.n_patched_keys = mesh_metadata_patch_keys(fsm->arena, before, patch, &result.patched_keys);
+    }
+    if (!parts_fit(fsm->arena, &result)) {
+        return FAULT_INVALID;
+    }
+    result.metadata = mesh_content_metadata_after("", result.metadata);
+    *message = result;
+    return FAULT_NONE;
+}
+
+void store_annotations_set_metadata(mesh_arena *arena, Mesh__Entry *message, char *metadata)
+{
+    if (message->n_patched_keys > 0) {
+        (void)mesh_metadata_patch_apply(arena, &metadata, annotated_part(arena, message), "", SIZE_MAX);
     }
     message->metadata = mesh_content_metadata_after("", metadata);
-    return FAULT_NONE;
+}
+
+bool store_annotations_is_card(const Mesh__Entry *message)
+{
+    for (size_t i = 0; i < message->n_patched_keys; i++) {
+        if (strcmp(message->patched_keys[i], BUTTONS) == 0 || strcmp(message->patched_keys[i], OUTCOME) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void store_annotations_remove_translations(store_fsm *fsm, Mesh__Entry *message)
@@ -48,10 +78,8 @@ void store_annotations_remove_translations(store_fsm *fsm, Mesh__Entry *message)
 
 void store_annotations_remove(mesh_arena *arena, Mesh__Entry *entry)
 {
-    char *metadata = entry->metadata;
     if (entry->n_patched_keys > 0) {
-        (void)mesh_metadata_patch_apply(arena, &metadata, removal_of(arena, entry), "", SIZE_MAX);
-        entry->metadata = mesh_content_metadata_after("", metadata);
+        entry->metadata = mesh_content_metadata_after("", ordinary_part(arena, entry));
         entry->n_patched_keys = 0;
     }
 }

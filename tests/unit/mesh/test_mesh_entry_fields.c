@@ -348,7 +348,7 @@ static void *forward(const Mesh__Entry *original)
     mesh__send__init(send);
     send->forwarded = mesh_arena_alloc(arena, sizeof *send->forwarded);
     mesh__forwarded__init(send->forwarded);
-    mesh_forward_source_copy(original, send);
+    mesh_forward_source_copy(arena, original, send);
     mesh_forward_source_credit(original, send->forwarded);
     return send;
 }
