@@ -12,6 +12,9 @@
 const mesh_level_rule mesh_level_table[] = {
     { &mesh__msg__descriptor, "devices_read", STORE_GROUP_LEVEL_V2_1, "devices", 0 },
     { &mesh__msg__descriptor, "device_list", 0, "device_list", 0 },
+    { &mesh__msg__descriptor, "slots_query", STORE_GROUP_LEVEL_V2_1, "slot_audit", 0 },
+    { &mesh__msg__descriptor, "slots_report", 0, "slots_report", 0 },
+    { &mesh__msg__descriptor, "slots_departed", STORE_GROUP_LEVEL_V2_1, "slot_audit", 0 },
     { &mesh__fault__descriptor, "revoked_ms", 0, "revoked_ms", 0 },
     { &mesh__change__descriptor, "by_user", STORE_GROUP_LEVEL_V2_1, "protected_annotations", 0 },
     { &mesh__stream_write__descriptor, "by_user", STORE_GROUP_LEVEL_V2_1, "protected_annotations", 0 },

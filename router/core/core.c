@@ -302,6 +302,8 @@ static uint32_t named_shard(const Mesh__Msg *msg)
         return msg->recovery_status->to;
     case MESH__MSG__BODY_RECONCILE_QUERY:
         return msg->reconcile_query->shard;
+    case MESH__MSG__BODY_SLOTS_QUERY:
+        return msg->slots_query->to;
     default:
         return msg->slot_rows->shard;
     }

@@ -12,6 +12,7 @@
 #include "store/apply/reconcile/reconciliation.h"
 #include "store/apply/retention/trusted_time.h"
 #include "store/apply/slot_cleanup.h"
+#include "store/apply/slot_departure.h"
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/tenant/tenant_index.h"
@@ -249,6 +250,12 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
     if (part->move < s->move || (part->move == s->move && (!arriving || is_touched(fsm, slot)))) {
         respond_taken(fsm, part, true, answer);
+        return;
+    }
+    if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && store_slot_departure_blocks_arrival(fsm, part)) {
+        /* The source repeats this part until the stale rows are deleted. */
+        store_slot_departure_record(fsm, slot, part->move - 1);
+        store_entry_respond_elsewhere(fsm->arena, answer);
         return;
     }
     if (part->move > s->move) {

@@ -62,6 +62,7 @@
 #include "store/apply/search/search_index.h"
 #include "store/apply/search/search_journal.h"
 #include "store/apply/slot_cleanup.h"
+#include "store/apply/slot_departure.h"
 #include "store/apply/tenant/tenant_index.h"
 #include "store/apply/tenant/tenant_rows.h"
 #include "store/apply/user/account.h"
@@ -623,6 +624,11 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_OTHER, .apply = store_reconciliation_apply_step,
         .validate = store_reconciliation_validate_step },
     [MESH__MSG__BODY_RECOVERY_DONE] = { .apply = store_reconciliation_end_pause, .validate = always },
+
+    /* Slots that have left a recovered shard */
+    [MESH__MSG__BODY_SLOTS_QUERY] = { .kind = STORE_KIND_OTHER, .validate = store_slot_departure_validate },
+    [MESH__MSG__BODY_SLOTS_REPORT] = { .kind = STORE_KIND_RESPONSE, .validate = store_slot_departure_validate },
+    [MESH__MSG__BODY_SLOTS_DEPARTED] = { .apply = store_slot_departure_apply, .validate = store_slot_departure_validate },
 
     /* Control messages from routers. mesh_ring_set validates a ring when it is applied. */
     [MESH__MSG__BODY_LEASE] = { .kind = STORE_KIND_OTHER, .validate = store_validate_lease },

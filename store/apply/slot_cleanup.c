@@ -65,6 +65,16 @@ static size_t keep_block(store_fsm *fsm, const store_key *key, mesh_slice value)
     return n;
 }
 
+/* The entries of a departed slot may have been edited or deleted since, so the inboxes get no copies of them. The mark
+ * keeps the absent content from being reported as a loss. */
+static void forget_entry(store_fsm *fsm, const store_key *key)
+{
+    const char *chat = store_key_numbered_id(key);
+    if (chat != NULL) {
+        store_copy_mark_cold(fsm, chat, store_key_number(store_key_slice(key)));
+    }
+}
+
 /* Positions the iterator at its first key above `after`. */
 static void seek_after(store_scan *scan, const store_key *prefix, const mesh_buf *after)
 {
@@ -82,6 +92,7 @@ static bool may_delete_more(const gone *g)
  * first key would make LevelDB step over the tombstones of all rows deleted so far. */
 static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
 {
+    const store_slot_state state = fsm->slots[slot].state;
     store_key key;
     store_key_slot_rows(&key, table, slot);
     store_scan scan = store_scan_prefix(fsm->kv, &key);
@@ -89,10 +100,11 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
     while (store_scan_next(&scan) && may_delete_more(g)) {
         mesh_slice value = scan.value;
         store_key_from(&key, scan.key);
-        if (table == STORE_TABLE_ENTRY && fsm->slots[slot].state == STORE_SLOT_LEAVING &&
-            keep_entry(fsm, &key, value)) {
+        if (table == STORE_TABLE_ENTRY && state == STORE_SLOT_LEAVING && keep_entry(fsm, &key, value)) {
             g->copied += value.size;
-        } else if (table == STORE_TABLE_COLD_BLOCK && fsm->slots[slot].state == STORE_SLOT_LEAVING) {
+        } else if (table == STORE_TABLE_ENTRY && state == STORE_SLOT_DEPARTED) {
+            forget_entry(fsm, &key);
+        } else if (table == STORE_TABLE_COLD_BLOCK && state != STORE_SLOT_ARRIVING) {
             g->rows += keep_block(fsm, &key, value);
         } else if (table == STORE_TABLE_INBOX) {
             store_inbox_row_release(fsm, &key);
@@ -131,8 +143,8 @@ void store_apply_slot_gone(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     mesh_slot slot = (mesh_slot)msg->slot_gone->slot;
     store_slot *s = &fsm->slots[slot];
     gone g = { 0 };
-    if (s->state != STORE_SLOT_LEAVING || s->move != msg->slot_gone->move ||
-        mesh_ring_shard(fsm->ring, slot) == fsm->shard) {
+    const bool has_moved = s->state == STORE_SLOT_LEAVING && mesh_ring_shard(fsm->ring, slot) != fsm->shard;
+    if ((!has_moved && s->state != STORE_SLOT_DEPARTED) || s->move != msg->slot_gone->move) {
         return;
     }
     if (!delete_batch(fsm, slot, &g)) {

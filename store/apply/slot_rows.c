@@ -26,14 +26,15 @@ static mesh_err load_row(store_fsm *fsm, mesh_slot slot, mesh_slice value)
         return MESH_CORRUPT;
     }
     store_slot *s = &fsm->slots[slot];
-    if (row->state > STORE_SLOT_HELD || row->after.len > STORE_KEY_MAX) {
+    if (row->state > STORE_SLOT_DEPARTED || row->after.len > STORE_KEY_MAX) {
         return MESH_CORRUPT;
     }
     s->state = (store_slot_state)row->state;
     s->online = row->online;
     s->source_era = row->source_era;
     s->stale_copies = row->stale_copies;
-    fsm->any_slot_left = fsm->any_slot_left || s->state == STORE_SLOT_LEAVING || s->online;
+    fsm->any_slot_left =
+        fsm->any_slot_left || s->state == STORE_SLOT_LEAVING || s->state == STORE_SLOT_DEPARTED || s->online;
     s->shard = row->shard;
     s->move = row->move;
     s->mapped = row->mapped;

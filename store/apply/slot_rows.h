@@ -45,10 +45,12 @@ mesh_err store_slot_export_row(store_fsm *fsm, mesh_arena *arena, mesh_slice key
 mesh_err store_slot_part(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh_slice after, mesh_buf *rows,
                          bool *last);
 
-/* Returns true if a slot in this state is completely where the slot map puts it. `mapped_here` is the map's answer. */
+/* Returns true if a slot in this state is completely where the slot map puts it. `mapped_here` is the map's answer.
+ * The rows of a departed slot do not matter, because a restored shard continues to delete them. */
 static inline bool store_slot_is_settled(unsigned state, bool mapped_here)
 {
-    return state == STORE_SLOT_BY_MAP || state == (mapped_here ? STORE_SLOT_HELD : STORE_SLOT_GONE);
+    const bool has_left = state == STORE_SLOT_GONE || state == STORE_SLOT_DEPARTED;
+    return state == STORE_SLOT_BY_MAP || (mapped_here ? state == STORE_SLOT_HELD : has_left);
 }
 
 #endif

@@ -7,6 +7,7 @@
 #include "mesh/base/alloc.h"
 #include "mesh/base/num.h"
 #include "mesh/os/log.h"
+#include "store/apply/reconcile/reconciliation.h"
 #include "store/apply/slot_rows.h"
 #include "store/cold/offload.h"
 #include "store/cold/review.h"
@@ -130,10 +131,16 @@ static unsigned next_with_chats(store_fsm *fsm, mesh_slot slot)
     return next;
 }
 
+/* A recovered shard may still hold a slot that has departed, and whose segments are another shard's. */
+static bool is_own(const store_fsm *fsm, mesh_slot slot)
+{
+    return store_fsm_owns(fsm, slot) && (!fsm->sharded || mesh_ring_shard(fsm->ring, slot) == fsm->shard);
+}
+
 static bool needs_visit(const store_cold_pass *pass, mesh_slot slot)
 {
     store_cold_segment_id id;
-    return !pass->complete[slot] && store_fsm_owns(pass->visit.cx->fsm, slot) &&
+    return !pass->complete[slot] && is_own(pass->visit.cx->fsm, slot) &&
            (!store_cold_segment_parse(pass->task.segment, &id) || id.slot == slot);
 }
 
@@ -243,6 +250,9 @@ mesh_ms store_cold_pass_turn(store_cold_pass *pass)
     store_cold_context *cx = v->cx;
     if (!await_check(pass)) {
         return MESH_NEVER; /* the check has its own deadline */
+    }
+    if (store_reconciliation_is_paused(cx->fsm)) {
+        return MESH_NEVER; /* the slot map may be old; the end of the pause causes a turn */
     }
     if (pass->visiting) {
         check_visit(v);

@@ -28,6 +28,7 @@
 #include "store/apply/fsm.h"
 #include "store/apply/model/cache_limits.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/slot_departure.h"
 #include "store/apply/slot_rows.h"
 #include "store/core/core_state.h"
 #include "store/core/hash_key_check.h"
@@ -613,7 +614,8 @@ static void count(store_core *core)
     mesh_stats_set(core->stats, STORE_M_RING_EPOCH, mesh_ring_epoch(core->fsm->ring));
     mesh_stats_set(core->stats, STORE_M_CLUSTER_LEVEL, mesh_ring_level(core->fsm->ring));
     mesh_stats_set(core->stats, STORE_M_RING_ROUTERS, routers);
-    mesh_stats_set(core->stats, STORE_M_SLOT_LEAVING, store_slot_leaving(core->fsm) < MESH_SLOTS ? 1 : 0);
+    mesh_stats_set(core->stats, STORE_M_SLOT_LEAVING,
+                   store_slot_leaving(core->fsm) < MESH_SLOTS || store_slot_departure_first(core->fsm) < MESH_SLOTS);
     mesh_stats_set(core->stats, STORE_M_APPLIED, core->fsm->applied);
     mesh_stats_set(core->stats, STORE_M_LEADER, core->leads ? 1 : 0);
     mesh_stats_set(core->stats, STORE_M_FORGETTING, core->purge.pending ? 1 : 0);

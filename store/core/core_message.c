@@ -44,7 +44,7 @@ static mesh_fault may_write(store_core *core, const Mesh__Msg *msg, size_t size)
 {
     const store_message_type *type = store_message_type_of(msg);
     bool sends = type->uses_outbox != NULL && type->uses_outbox(msg);
-    if (awaits_level(core, msg) || store_reconciler_refuses(core, msg)) {
+    if (awaits_level(core, msg) || store_reconciler_refuses(core, msg) || store_slot_audit_refuses(core, msg)) {
         return FAULT_UNAVAILABLE;
     }
     if (!core->enough_space && !store_low_disk_admit(&core->low_disk, msg, size)) {
@@ -74,6 +74,8 @@ static void on_other(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         store_pusher_inactive(core->pusher, msg->push_awake);
     } else if (msg->body_case == MESH__MSG__BODY_RECOVERY_STATUS || msg->body_case == MESH__MSG__BODY_RECONCILE_STEP) {
         store_reconciler_message(core, from, msg);
+    } else if (msg->body_case == MESH__MSG__BODY_SLOTS_QUERY) {
+        store_slot_audit_message(core, from, msg);
     } else if (core->leases == NULL) {
         store_core_refuse(core, from, msg, FAULT_NOT_LEADER);
     } else if (store_leases_renew(core->leases, from, msg->lease, core->now) != MESH_OK) {
@@ -343,6 +345,8 @@ static void on_response(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         store_pusher_found(core->pusher, msg, core->now);
     } else if (msg->body_case == MESH__MSG__BODY_RECOVERY_REPORT) {
         store_reconciler_message(core, from, msg);
+    } else if (msg->body_case == MESH__MSG__BODY_SLOTS_REPORT) {
+        store_slot_audit_message(core, from, msg);
     } else {
         store_slot_move_answered(core->slot_move, msg, core->now);
     }

@@ -22,6 +22,7 @@
 #include "store/core/overload.h"
 #include "store/core/purge.h"
 #include "store/core/reconciler.h"
+#include "store/core/slot_audit.h"
 #include "store/core/warming.h"
 #include "store/integrity/check.h"
 #include "store/leader/channel_passes.h"
@@ -132,6 +133,7 @@ struct store_core {
     store_channel_passes passes;
     store_due_schedule due;
     store_tenant_indexer tenant_indexer;
+    store_slot_audit slot_audit;
     store_report_count report_count;
     store_reconciler reconciler;
     const mesh_peer_levels *peers;

@@ -178,6 +178,16 @@ static void update_move(store_core *core)
     }
 }
 
+static void reset_slot_audit(store_core *core)
+{
+    core->slot_audit = (store_slot_audit){ 0 };
+}
+
+static void resume_slot_audit(store_core *core, outcome o)
+{
+    store_slot_audit_applied(core, o.msg);
+}
+
 /* ---- reconciliation ---- */
 
 static void reset_reconciler(store_core *core)
@@ -476,6 +486,7 @@ static const job jobs[] = {
     /* turn, reset, start, resume, after_entry */
     { deliver, reset_outbox, start_outbox, NULL, update_outbox },
     { store_leader_ring_turn, reset_ring, start_ring, resume_ring, NULL },
+    { store_slot_audit_turn, reset_slot_audit, NULL, resume_slot_audit, store_slot_audit_after_entry },
     { log_move, reset_move, start_move, resume_move, update_move },
     { store_reconciler_turn, reset_reconciler, NULL, resume_reconciler, NULL },
     { log_done, NULL, NULL, NULL, NULL }, /* reset_outbox resets it */

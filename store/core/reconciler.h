@@ -4,7 +4,7 @@
  * The paused shard polls every shard, including itself, through a router. A polled shard
  *   1. records the generation, which stops its slot moves and the earlier generation's deliveries;
  *   2. reports that it is settled, once no slot of it is in transit;
- *   3. runs the phases, once all shards are settled;
+ *   3. runs the phases, once all shards are settled and the paused one has given up its departed slots;
  *   4. reports that it is done, once its devices resync and its notices from before that have reached the paused shard.
  * The last report ends the pause.
  *

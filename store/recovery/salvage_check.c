@@ -324,7 +324,8 @@ static mesh_err check_outbox(checker *c, const row_key *at, const ProtobufCMessa
 static mesh_err note_slot(checker *c, const row_key *at, const ProtobufCMessage *row)
 {
     uint32_t state = ((const Store__SlotRow *)row)->state;
-    c->moving[at->slot % MESH_SLOTS] = state == STORE_SLOT_LEAVING || state == STORE_SLOT_ARRIVING;
+    c->moving[at->slot % MESH_SLOTS] =
+        state == STORE_SLOT_LEAVING || state == STORE_SLOT_ARRIVING || state == STORE_SLOT_DEPARTED;
     return MESH_OK;
 }
 

@@ -52,13 +52,15 @@
 
 /* The state of a slot on this shard, according to the shard's own log:
  *   BY_MAP -> LEAVING -> GONE -> ARRIVING -> HELD -> LEAVING ...
- * Every slot starts in BY_MAP. If this shard is not its first owner, the slot goes from there directly to ARRIVING. */
+ * Every slot starts in BY_MAP. If this shard is not its first owner, the slot goes from there directly to ARRIVING.
+ * On a recovered shard, BY_MAP, ARRIVING and HELD can also lead to DEPARTED, and from there to GONE. */
 typedef enum store_slot_state {
     STORE_SLOT_BY_MAP = 0, /* never moved to or from this shard; the ring's slot map gives its owner */
     STORE_SLOT_LEAVING,    /* no longer served; its rows are frozen or being deleted */
     STORE_SLOT_GONE,       /* all rows are deleted */
     STORE_SLOT_ARRIVING,   /* some of its rows have arrived */
-    STORE_SLOT_HELD        /* arrived and owned by this shard, even if the map does not show that yet */
+    STORE_SLOT_HELD,       /* arrived and owned by this shard, even if the map does not show that yet */
+    STORE_SLOT_DEPARTED    /* not served; its stale rows are being deleted (store/apply/slot_departure.h) */
 } store_slot_state;
 
 typedef struct store_slot {

@@ -125,7 +125,7 @@ void store_tenant_index_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
         }
         /* The cleanup of a slot that has left may already have passed this row. */
         const store_slot_state state = fsm->slots[slot_at(row.data + 1)].state;
-        if (state != STORE_SLOT_LEAVING && state != STORE_SLOT_GONE) {
+        if (state != STORE_SLOT_LEAVING && state != STORE_SLOT_DEPARTED && state != STORE_SLOT_GONE) {
             add(fsm, row);
         }
     }

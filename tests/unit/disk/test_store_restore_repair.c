@@ -75,6 +75,7 @@ TEST_WITH(restore_rejects_moving_slots, restore_fixture_setup, restore_fixture_t
         { 0, 1, STORE_SLOT_LEAVING, MESH_CONFLICT },     { 1, 1, STORE_SLOT_ARRIVING, MESH_CONFLICT },
         { 1, 1, STORE_SLOT_HELD, MESH_CONFLICT },        { 0, 1, STORE_SLOT_GONE, MESH_CONFLICT },
         { 1, MESH_SLOTS - 1, STORE_SLOT_HELD, MESH_OK }, { 0, MESH_SLOTS - 1, STORE_SLOT_GONE, MESH_OK },
+        { 0, 1, STORE_SLOT_DEPARTED, MESH_CONFLICT },    { 1, 1, STORE_SLOT_DEPARTED, MESH_OK },
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         restore_fixture_open_shards();

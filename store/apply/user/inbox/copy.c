@@ -307,7 +307,8 @@ size_t store_copy_expire(store_fsm *fsm, const char *chat, uint64_t seq)
 bool store_copy_is_cold(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq)
 {
     copy c = locate(fsm, arena, chat, seq);
-    if (store_cold_index_find(fsm, chat, seq) != NULL) {
+    /* The deletion of a departed slot marks its copies only gradually. */
+    if (fsm->slots[c.slot].state == STORE_SLOT_DEPARTED || store_cold_index_find(fsm, chat, seq) != NULL) {
         return true;
     }
     fsm->error = load(&c) == MESH_OK ? fsm->error : MESH_CORRUPT;

@@ -140,7 +140,7 @@ bool store_inbox_sweep_pending(const store_fsm *fsm)
 static bool has_leaving_slot(const store_fsm *fsm)
 {
     for (mesh_slot slot = 0; slot < MESH_SLOTS; slot++) {
-        if (fsm->slots[slot].state == STORE_SLOT_LEAVING) {
+        if (fsm->slots[slot].state == STORE_SLOT_LEAVING || fsm->slots[slot].state == STORE_SLOT_DEPARTED) {
             return true;
         }
     }

@@ -403,3 +403,117 @@ TEST(many_arrived_slots_are_announced_in_rounds)
     }
     fixture_destroy(r);
 }
+
+/* ---- slots that have left a recovered shard ---- */
+
+static store_slot_state state_of(harness *r, mesh_slot slot)
+{
+    return r->core->fsm->slots[slot].state;
+}
+
+/* Responds to the last slots_query, and reports these slots as held since `move`. Does not run the store. */
+static void report_held(harness *r, const mesh_slot *slots, size_t n, uint64_t move)
+{
+    const Mesh__Msg *query = last_sent(r, MESH__MSG__BODY_SLOTS_QUERY);
+    assert_non_null(query);
+    Mesh__HeldSlots held = MESH__HELD_SLOTS__INIT;
+    held.from = query->slots_query->to;
+    held.epoch = query->slots_query->epoch;
+    held.n_moves = MESH_SLOTS;
+    held.moves = mesh_arena_alloc(r->arena, MESH_SLOTS * sizeof *held.moves);
+    for (size_t i = 0; i < n; i++) {
+        held.moves[slots[i]] = move;
+    }
+    MESH_MSG(msg, SLOTS_REPORT, slots_report, &held);
+    msg.corr = query->corr;
+    fixture_inject(r, FIXTURE_R1, &msg);
+}
+
+/* Returns a user whose slot has arrived with move 1, and who has this many inbox rows. */
+static const char *receive_user(harness *r, uint64_t inbox_rows)
+{
+    const char *bob = user_in_half(r, true);
+    mesh_buf rows = { 0 };
+    for (uint64_t seq = 1; seq <= inbox_rows; seq++) {
+        put_inbox(&rows, r, bob, seq);
+    }
+    assert_true(give_part(r, bob, 1, (mesh_slice){ NULL, 0 }, mesh_buf_slice(&rows), true)->slot_taken->whole);
+    mesh_buf_fini(&rows);
+    return bob;
+}
+
+TEST(shard_without_rows_of_foreign_slots_asks_no_other_shard)
+{
+    harness *r = sharded();
+    ASSERT_KIND(fixture_hello(r, user_in_half(r, false), "phone", 0, UINT64_MAX), ATTACHED);
+    ASSERT_KIND(ask_map(r, MESH_SLOTS - 1, 1, 1), DONE);
+    fixture_sleep(r, 1000);
+    assert_null(last_sent(r, MESH__MSG__BODY_SLOTS_QUERY));
+    fixture_destroy(r);
+}
+
+TEST(held_slot_is_given_up_only_for_a_report_of_a_later_move)
+{
+    for (uint64_t move = 0; move <= 2; move++) {
+        harness *r = sharded();
+        const mesh_slot slot = slot_of(r, fixture_qualify(r, receive_user(r, 2)));
+        ASSERT_KIND(ask_map(r, slot, 1, 2), DONE);
+        fixture_sleep(r, 1000);
+        assert_int_equal(state_of(r, slot), STORE_SLOT_HELD);
+        assert_false(store_slot_audit_is_done(r->core));
+        report_held(r, &slot, 1, move);
+        fixture_run(r);
+        assert_true(store_slot_audit_is_done(r->core));
+        assert_int_equal(state_of(r, slot), move == 2 ? STORE_SLOT_GONE : STORE_SLOT_HELD);
+        assert_int_equal(fixture_rows(r, "i"), move == 2 ? 0 : 2);
+        fixture_destroy(r);
+    }
+}
+
+TEST(departed_slots_are_given_up_together_and_deleted_after_a_restart)
+{
+    harness *r = sharded();
+    const char *ann = user_in_half(r, false);
+    ASSERT_KIND(fixture_hello(r, ann, "phone", 0, UINT64_MAX), ATTACHED);
+    const mesh_slot slots[] = { slot_of(r, fixture_qualify(r, ann)),
+                                slot_of(r, fixture_qualify(r, receive_user(r, 2))) };
+    ASSERT_KIND(ask_move(r, slots[0], 1), DONE); /* the copy of the data has an unfinished move */
+    ASSERT_KIND(ask_map(r, slots[0], 1, 2), DONE);
+    fixture_sleep(r, 100);
+    report_held(r, slots, 2, 2);
+    store_kv_batch *nothing = store_kv_batch_new();
+    for (unsigned turn = 0; state_of(r, slots[1]) == STORE_SLOT_HELD; turn++) {
+        assert_true(turn < 100);
+        assert_int_equal(state_of(r, slots[0]), STORE_SLOT_BY_MAP);
+        fixture_turn(r);
+        assert_int_equal(store_kv_wait(r->kv, store_kv_write(r->kv, nothing, true)), MESH_OK);
+    }
+    store_kv_batch_destroy(&nothing);
+    assert_int_equal(state_of(r, slots[0]), STORE_SLOT_DEPARTED);
+    assert_int_equal(state_of(r, slots[1]), STORE_SLOT_DEPARTED);
+    assert_false(r->core->fsm->journaling);
+
+    fixture_close(r);
+    fixture_open(r);
+    fixture_with_router(r);
+    fixture_run(r);
+    assert_int_equal(state_of(r, slots[0]), STORE_SLOT_GONE);
+    assert_int_equal(state_of(r, slots[1]), STORE_SLOT_GONE);
+    assert_int_equal(fixture_rows(r, "i") + fixture_rows(r, "v") + fixture_rows(r, "w"), 0);
+    fixture_destroy(r);
+}
+
+TEST(arrival_discards_the_rows_of_an_earlier_stay)
+{
+    harness *r = sharded();
+    const char *bob = receive_user(r, 3);
+    mesh_buf rows = { 0 };
+    put_inbox(&rows, r, bob, 1);
+    ASSERT_FAULT(give_part(r, bob, 3, (mesh_slice){ NULL, 0 }, mesh_buf_slice(&rows), true), FAULT_UNAVAILABLE);
+    fixture_run(r);
+    assert_true(give_part(r, bob, 3, (mesh_slice){ NULL, 0 }, mesh_buf_slice(&rows), true)->slot_taken->whole);
+    assert_int_equal(fixture_rows(r, "i"), 1);
+    assert_int_equal(fixture_inbox(r, bob, 0, 10)->head, 1);
+    mesh_buf_fini(&rows);
+    fixture_destroy(r);
+}
