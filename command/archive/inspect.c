@@ -18,7 +18,8 @@
 #include "mesh/base/num.h"
 
 #define MIB (1024.0 * 1024)
-#define SKEW_MS 60000 /* between the times of files and the archiver's clock */
+#define SKEW_MS 60000         /* between the times of files and the archiver's clock */
+#define MOVE_MS (3600 * 1000) /* shards that have disagreed for longer are not just moving a slot */
 
 typedef struct inspection {
     const cmd_inspect *options;
@@ -32,11 +33,26 @@ typedef struct inspection {
     char dir[MESH_FILE_PATH]; /* for replays; empty if there is none */
     mesh_conf *archived;
     cmd_rebuild rebuild;
+    /* Of each shard's newest window: its store_replay_changes, and the latest start and earliest end. */
+    mesh_buf changes[MESH_NODES_MAX];
+    cmd_verify_window newest;
+    uint64_t from_ms, to_ms;
 } inspection;
 
 static void on_damaged(void *arg, const char *what)
 {
     cmd_damage_add(&((inspection *)arg)->damage, what);
+}
+
+static void note_slots(inspection *in, const cmd_verify_window *w)
+{
+    size_t n;
+    const store_replay_change *changes = store_replay_changes(&in->rebuild.replay, &n);
+    if (in->shard < MESH_NODES_MAX) {
+        mesh_buf_clear(&in->changes[in->shard]);
+        mesh_buf_put(&in->changes[in->shard], changes, n * sizeof *changes);
+    }
+    in->newest = *w;
 }
 
 static void on_window(void *arg, const cmd_verify_window *w)
@@ -48,6 +64,7 @@ static void on_window(void *arg, const cmd_verify_window *w)
            w->bases, (double)w->base_bytes / MIB, (double)w->log_bytes / MIB);
     if (in->checks) {
         printf("  replayed; %" PRIu64 " later bases match", w->compared);
+        note_slots(in, w);
     }
     printf("\n");
     (void)fflush(stdout);
@@ -94,6 +111,8 @@ static mesh_err inspect_shards(inspection *in)
             printf("shard %" PRIu32 "  has no complete base, and cannot be restored\n", in->shard);
             in->is_incomplete = true;
         }
+        in->from_ms = mesh_max(in->from_ms, in->newest.from_ms);
+        in->to_ms = in->shard == 0 ? in->newest.to_ms : mesh_min(in->to_ms, in->newest.to_ms);
         if (err == MESH_OK) {
             err = cmd_rebuild_close(&in->rebuild);
         }
@@ -167,6 +186,26 @@ static mesh_err make_temp(inspection *in)
     return MESH_OK;
 }
 
+/* Returns false, after printing an error, if a restore would find no recent time at which the shards fit together. */
+static bool compare_slots(const inspection *in)
+{
+    char time[CMD_POINT_IN_TIME_SIZE];
+    const uint64_t settled_ms = store_replay_last_settled(in->changes, MESH_NODES_MAX);
+    if (settled_ms == UINT64_MAX) {
+        return true;
+    }
+    const uint64_t since_ms = mesh_max(settled_ms, in->from_ms);
+    cmd_point_in_time_format(time, (mesh_ms)since_ms);
+    if (settled_ms >= in->from_ms && settled_ms + MOVE_MS >= in->to_ms) {
+        printf("a slot was moving at the end, so a restore goes back to %s\n", time);
+        return true;
+    }
+    cmd_args_fail(
+        "the shards have disagreed on their slots since %s, so no later time can be restored; run `parley doctor`",
+        time);
+    return false;
+}
+
 static int conclude(inspection *in, mesh_err err)
 {
     for (const char *what = NULL; (what = cmd_damage_next(&in->damage, what)) != NULL;) {
@@ -183,6 +222,9 @@ static int conclude(inspection *in, mesh_err err)
     if (in->damage.n > 0) {
         cmd_args_fail("the archive has %zu damaged or missing objects; the times above can be restored", in->damage.n);
     } else if (in->checks && !in->is_incomplete) {
+        if (!compare_slots(in)) {
+            return 1;
+        }
         printf("archive good: %s\n", cmd_storage_location(in->storage));
     }
     return in->damage.n > 0 || in->is_incomplete;
@@ -213,6 +255,9 @@ static int inspect(const cmd_inspect *options, bool checks)
     const int code = conclude(&in, err);
     if (cmd_rebuild_close(&in.rebuild) != MESH_OK || in.dir[0] != '\0') {
         (void)cmd_backup_files_remove(in.dir);
+    }
+    for (size_t i = 0; i < MESH_NODES_MAX; i++) {
+        mesh_buf_fini(&in.changes[i]);
     }
     mesh_conf_destroy(&in.archived);
     cmd_damage_fini(&in.damage);

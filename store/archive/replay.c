@@ -1,6 +1,10 @@
 /* Feeds archived entries to the state machine, and notes when slots were moving. */
 #include "store/archive/replay.h"
 
+#include <stdlib.h>
+
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/apply/slot_rows.h"
 #include "store/kv/files/kv_files.h"
 #include "store/kv/kv_rows.h"
@@ -46,6 +50,50 @@ const store_replay_change *store_replay_changes(store_replay *replay, size_t *n_
     return (const store_replay_change *)(const void *)replay->changes.data;
 }
 
+/* n[i] counts the changes of shard i that are left. */
+static uint64_t step_back(const mesh_buf *changes, size_t *n, size_t n_shards)
+{
+    for (uint64_t time_ms = UINT64_MAX;;) {
+        store_replay_change first = { 0 }, latest = { 0 };
+        size_t latest_shard = 0, seen = 0;
+        bool agree = true;
+        for (size_t i = 0; i < n_shards; i++) {
+            store_replay_change change;
+            if (n[i] == 0) {
+                continue;
+            }
+            memcpy(&change, changes[i].data + (n[i] - 1) * sizeof change, sizeof change);
+            if (seen++ == 0) {
+                first = change;
+            }
+            agree = agree && change.map != 0 && change.map == first.map;
+            if (change.time_ms > latest.time_ms) {
+                latest_shard = i;
+                latest = change;
+            }
+        }
+        if (agree && latest.time_ms <= time_ms) {
+            return time_ms;
+        }
+        if (latest.time_ms == 0) {
+            return 0;
+        }
+        time_ms = mesh_min(time_ms, latest.time_ms - 1);
+        n[latest_shard]--;
+    }
+}
+
+uint64_t store_replay_last_settled(const mesh_buf *changes, size_t n_shards)
+{
+    size_t *n = mesh_alloc(n_shards * sizeof *n);
+    for (size_t i = 0; i < n_shards; i++) {
+        n[i] = changes[i].size / sizeof(store_replay_change);
+    }
+    const uint64_t time_ms = step_back(changes, n, n_shards);
+    free(n);
+    return time_ms;
+}
+
 static void on_response(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     store_replay *replay = arg;
@@ -54,6 +102,7 @@ static void on_response(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *a
     case MESH__MSG__BODY_SLOT_ROWS:
     case MESH__MSG__BODY_SLOT_GONE:
     case MESH__MSG__BODY_SLOT_OWED:
+    case MESH__MSG__BODY_SLOTS_DEPARTED:
     case MESH__MSG__BODY_MAP_SET:
     case MESH__MSG__BODY_RING:
     case MESH__MSG__BODY_RING_SET:

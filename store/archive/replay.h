@@ -29,6 +29,9 @@ void store_replay_fini(store_replay *replay);
 mesh_err store_replay_apply(store_replay *replay, mesh_slice object);
 /* Returns the changes so far, and at least the first. They are borrowed until the next call. */
 const store_replay_change *store_replay_changes(store_replay *replay, size_t *n_p);
+/* Compares the changes of several shards, and skips a shard without any. Returns the last time at which all had the
+ * same slot map, UINT64_MAX if they do at the end, or 0 if they never did after their bases. */
+uint64_t store_replay_last_settled(const mesh_buf *changes, size_t n_shards);
 
 /* Deletes the rows that are local to a replica, so that the database has a backup's digest, and waits for the disk.
  * The record of deleted text that is still to be purged stays. Errors: as store_kv_error. */

@@ -194,6 +194,7 @@ static const struct {
 } checks[] = {
     { "cluster", check_cluster, "all nodes are up and run the same version" },
     { "recovery", cmd_check_recovery, NULL },
+    { "slots", cmd_check_slots, NULL },
     { "rows", cmd_check_rows, NULL },
     { "settings", cmd_check_settings, "the nodes agree on their settings" },
     { "keys", cmd_check_keys, "the key files are readable and equal on all nodes that use them" },

@@ -84,6 +84,8 @@ void cmd_check_recovery(cmd_diagnosis *d);
 void cmd_check_rows(cmd_diagnosis *d);
 /* row_repairs.c */
 void cmd_row_repairs_advise(cmd_diagnosis *d, uint32_t shard);
+/* check_slots.c */
+void cmd_check_slots(cmd_diagnosis *d);
 /* check_stability.c */
 void cmd_check_stability(cmd_diagnosis *d);
 /* check_hosts.c */

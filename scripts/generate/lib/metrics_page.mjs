@@ -50,7 +50,7 @@ const SECTIONS = [
   ],
   ['### Row check', 'store/core/row_check'],
   ['### Snapshots', 'store_(copy|copies)_'],
-  ['### Ring and slots', 'store_(ring|cluster|router|slot|map)'],
+  ['### Ring and slots', 'store_(ring|cluster|router|slot|map|served)'],
   ['### Backups and the archive', 'store_(backup|archive)_'],
   ['### Disk', 'store/database|store_(disk|space|kv|log_sync)_'],
   ['## Push node', 'push_', 'The [stores](#push-notifications-and-webhooks) report the backlog and webhooks.'],
