@@ -65,6 +65,8 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
         n->replaced = cmd_metrics_sum(text, "parley_store_replaced", NULL) != 0;
         n->is_paused = cmd_metrics_sum(text, "parley_store_paused", NULL) != 0;
         n->awaited_shard = (uint32_t)cmd_metrics_sum(text, "parley_store_awaited_shard", NULL);
+        n->reconcile_phase = cmd_metrics_sum(text, "parley_store_reconcile_phase", NULL);
+        n->reconcile_percent = cmd_metrics_sum(text, "parley_store_reconcile_percent", NULL);
         n->generation = cmd_metrics_sum(text, "parley_store_generation", NULL);
         n->voters = (unsigned)cmd_metrics_sum(text, "parley_store_voters", NULL);
         at = text;
@@ -297,8 +299,11 @@ static void check_store(cmd_view *view, const cmd_node_view *n)
                     n->node->shard);
     }
     if (n->is_paused) {
-        add_problem(view, true, "shard %u was recovered, and refuses writes to its chats until shard %u has reconciled",
-                    n->node->shard, n->awaited_shard);
+        char progress[CMD_PAUSE_TEXT_SIZE];
+        (void)cmd_view_pause(view, n, progress);
+        add_problem(view, true,
+                    "shard %u was recovered, and refuses writes to its chats until shard %u has reconciled (%s)",
+                    n->node->shard, n->awaited_shard, progress);
     }
     if (n->replaced) {
         add_problem(view, true,
@@ -657,6 +662,16 @@ const cmd_shard_view *cmd_view_shard(const cmd_view *view, uint32_t shard)
     /* The slot map names a shard that the config lacks if that shard was added after the config was loaded. */
     static const cmd_shard_view unknown = { .leader = MESH_NO_PEER, .survivor = MESH_NO_PEER };
     return shard < view->n_shards ? &view->shards[shard] : &unknown;
+}
+
+cmd_pause_state cmd_view_pause(const cmd_view *view, const cmd_node_view *paused, char text[CMD_PAUSE_TEXT_SIZE])
+{
+    const mesh_peer leader = cmd_view_shard(view, paused->awaited_shard)->leader;
+    if (leader == MESH_NO_PEER) {
+        (void)snprintf(text, CMD_PAUSE_TEXT_SIZE, "it has no leader");
+        return CMD_PAUSE_NO_LEADER;
+    }
+    return cmd_pause_describe(view->nodes[leader].reconcile_phase, view->nodes[leader].reconcile_percent, text);
 }
 
 size_t cmd_view_problems(const cmd_view *view)

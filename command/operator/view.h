@@ -2,6 +2,7 @@
 #ifndef CMD_VIEW_H
 #define CMD_VIEW_H
 
+#include "command/operator/pause.h"
 #include "command/operator/slowness.h"
 #include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
@@ -42,16 +43,17 @@ typedef struct cmd_node_view {
     uint64_t waiting_logins, login_wait_s;
     /* stores only */
     bool leader, open, space_low;
-    bool outdated;          /* serves nothing, because its history has been replaced */
-    bool halted;            /* cannot apply a log entry (store/core/bad_rows.h) */
-    bool is_paused;         /* leads a recovered shard that refuses writes to its chats */
-    uint32_t awaited_shard; /* with is_paused */
-    bool replaced;          /* a later copy of the cluster has adopted the cold store or the file store */
-    uint64_t generation;    /* of its data; 0 if it has none */
-    unsigned voters;        /* in its own Raft configuration */
-    bool votes;             /* it is one of these voters, and has current data */
-    bool copies;            /* it is receiving a snapshot */
-    bool lags;              /* it applies entries later than another replica, and is therefore unfit to lead */
+    bool outdated;                               /* serves nothing, because its history has been replaced */
+    bool halted;                                 /* cannot apply a log entry (store/core/bad_rows.h) */
+    bool is_paused;                              /* leads a recovered shard that refuses writes to its chats */
+    uint32_t awaited_shard;                      /* with is_paused */
+    uint64_t reconcile_phase, reconcile_percent; /* of a leader: a Mesh__ReconcilePhase, and the progress in it */
+    bool replaced;       /* a later copy of the cluster has adopted the cold store or the file store */
+    uint64_t generation; /* of its data; 0 if it has none */
+    unsigned voters;     /* in its own Raft configuration */
+    bool votes;          /* it is one of these voters, and has current data */
+    bool copies;         /* it is receiving a snapshot */
+    bool lags;           /* it applies entries later than another replica, and is therefore unfit to lead */
     uint64_t apply_lag_s;
     unsigned failed_elections;
     cmd_member_role role;
@@ -97,6 +99,8 @@ size_t cmd_view_shards(const cmd_view *view);
 const cmd_shard_view *cmd_view_shard(const cmd_view *view, uint32_t shard);
 bool cmd_view_is_lost(const cmd_shard_view *shard); /* it has existed, all stores respond, and none has its data */
 bool cmd_view_lacks_majority(const cmd_view *view, uint32_t shard); /* it has data, but too few voters for a leader */
+/* Describes the progress of the shard that `paused`, a store with is_paused, waits for. */
+cmd_pause_state cmd_view_pause(const cmd_view *view, const cmd_node_view *paused, char text[CMD_PAUSE_TEXT_SIZE]);
 /* Returns the shard that owns a slot according to the slot map of shard 0's leader, or CMD_VIEW_NO_SHARD if unknown. */
 uint32_t cmd_view_shard_of(const cmd_view *view, mesh_slot slot);
 /* These two functions return the number of health problems and the one-line text of problem i. A problem is a

@@ -47,7 +47,7 @@ test('doctor names the shard that prolongs the pause, and reused seqs reach ever
   const says = (pattern, ...words) =>
     until(`${words.join(' ')} says ${pattern}`, async () => pattern.test((await attempt(cluster, ...words)).text));
   await says(/Shard 1 is paused until shard 2 has reconciled with it\. That shard has no leader/, 'doctor');
-  await says(/shard 1 was recovered, and refuses writes to its chats until shard 2/, 'cluster', 'status');
+  await says(/shard 1 was recovered, and refuses writes to its chats until shard 2 .*no leader/, 'cluster', 'status');
   cluster.start('store3');
   await cluster.green();
   assert.deepEqual(new Set(await sendToAll('new')), new Set([3, 5]));

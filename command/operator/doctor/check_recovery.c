@@ -1,8 +1,28 @@
 /* Recognizes the disasters of docs/operations/recovery.md, and names the command for each. */
+#include <stdio.h>
+
 #include "command/operator/doctor/diagnosis.h"
 #include "command/operator/view.h"
 
 #define SEE "See \"%s\" in docs/operations/recovery.md."
+
+static void check_pause(cmd_diagnosis *d, const cmd_view *view, const cmd_node_view *n)
+{
+    char progress[CMD_PAUSE_TEXT_SIZE], advice[2 * CMD_PAUSE_TEXT_SIZE];
+    switch (cmd_view_pause(view, n, progress)) {
+    case CMD_PAUSE_NO_LEADER:
+        (void)snprintf(advice, sizeof advice, "That shard has no leader, so start its stores.");
+        break;
+    case CMD_PAUSE_WAITING:
+        (void)snprintf(advice, sizeof advice, "If this lasts, check the links and the free space of both shards.");
+        break;
+    case CMD_PAUSE_RUNNING:
+        (void)snprintf(advice, sizeof advice, "That shard is in %s. Wait while this advances.", progress);
+        break;
+    }
+    cmd_diagnosis_add(d, CMD_PROBLEM, "Shard %u is paused until shard %u has reconciled with it. %s " SEE,
+                      n->node->shard, n->awaited_shard, advice, "Effects on the rest of the cluster");
+}
 
 static void check_store(cmd_diagnosis *d, const cmd_view *view, const cmd_node_view *n)
 {
@@ -16,13 +36,7 @@ static void check_store(cmd_diagnosis *d, const cmd_view *view, const cmd_node_v
                           name, "Outdated replicas");
     }
     if (n->is_paused) {
-        const bool is_down =
-            n->awaited_shard < cmd_view_shards(view) && cmd_view_shard(view, n->awaited_shard)->leader == MESH_NO_PEER;
-        cmd_diagnosis_add(d, CMD_PROBLEM, "Shard %u is paused until shard %u has reconciled with it. %s " SEE,
-                          n->node->shard, n->awaited_shard,
-                          is_down ? "That shard has no leader, so start its stores."
-                                  : "Check the routers, and both shards' free space.",
-                          "Effects on the rest of the cluster");
+        check_pause(d, view, n);
     }
     if (n->replaced) {
         cmd_diagnosis_add(d, CMD_PROBLEM, "A later copy of this cluster has taken over. Stop one of the two. " SEE,
