@@ -32,6 +32,10 @@ const mesh_level_rule mesh_level_table[] = {
     { &mesh__user_add__descriptor, "only_waits", STORE_GROUP_LEVEL_V2_1, "handover", 0 },
     { &mesh__block_list__descriptor, "awaits_login", 0, "handover", 0 },
     { &mesh__block_list__descriptor, "is_erasing", 0, "handover", 0 },
+    /* These three are set only after finalize. A recovered shard must answer before its own level has risen again. */
+    { &mesh__chat_end__descriptor, "vacated_by", 0, "handover", 0 },
+    { &mesh__inbox_end__descriptor, "erasure", 0, "handover", 0 },
+    { &mesh__inbox_end__descriptor, "has_owner", 0, "handover", 0 },
     { &mesh__ban_set__descriptor, "ban_id", STORE_GROUP_LEVEL_V2_1, "ban_id", 0 },
     { 0 },
 };

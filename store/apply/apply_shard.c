@@ -26,6 +26,7 @@ void store_apply_genesis(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
     store_key_shard(&key);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
     fsm->era = row.era;
+    fsm->restored_generation = 0;
     for (mesh_slot slot = 0; msg->genesis->renew && slot < MESH_SLOTS; slot++) {
         /* A slot that moved here keeps the inbox history ID (era) of its old shard in fsm->eras. Clear that value, so
          * that the slot uses this shard's new era. */

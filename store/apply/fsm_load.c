@@ -64,6 +64,7 @@ static mesh_err load_shard(store_fsm *fsm, char *why, size_t why_size)
         return MESH_CONFLICT;
     }
     fsm->era = shard->era;
+    fsm->restored_generation = shard->restored_generation;
     return MESH_OK;
 }
 

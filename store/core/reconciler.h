@@ -1,4 +1,4 @@
-/* The leader's part in the reconciliation after the recovery of one shard (docs/internals/generations.md). Its
+/* The leader's part in the reconciliation after a recovery or a restore (docs/internals/generations.md). Its
  * progress is in rows (store/apply/reconcile/reconciliation.h), so the next leader continues it.
  *
  * The paused shard polls every shard, including itself, through a router. A polled shard
@@ -9,7 +9,10 @@
  * The last report ends the pause.
  *
  * A recovered shard may have lost its own reconciliation with a shard that was recovered earlier. Each response
- * therefore also counts as a poll. */
+ * therefore also counts as a poll.
+ *
+ * A restore of several shards pauses all of them. Each then scans its tables once, in rounds that have a step for every
+ * shard (store/apply/reconcile/phases.h). */
 #ifndef STORE_RECONCILER_H
 #define STORE_RECONCILER_H
 
@@ -21,15 +24,19 @@
 #define STORE_RECONCILER_BACKLOG_MAX 100000
 
 typedef enum store_peer_progress { STORE_PEER_UNKNOWN, STORE_PEER_SETTLED, STORE_PEER_DONE } store_peer_progress;
+typedef enum store_step_stage { STORE_STEP_NONE, STORE_STEP_ASKED, STORE_STEP_LOGGED } store_step_stage;
 
 typedef struct store_reconciler { /* all zeros at the start of a leadership */
     mesh_ms poll_at;
-    mesh_ms step_at; /* MESH_NEVER while a step is in the log */
+    mesh_ms step_at; /* when the next round starts, unless a step is still in the log */
     mesh_ms pause_ms;
-    unsigned halvings; /* of the size of a step, in search of an item that needs a bad row */
+    unsigned halvings; /* of the size of a round, in search of an item that needs a bad row */
+    unsigned percent;  /* of the phase of the last round */
     bool has_skipped_epochs;
     mesh_peer via;                    /* the router of the last request */
     uint8_t progress[MESH_NODES_MAX]; /* by shard: a store_peer_progress */
+    uint8_t stages[MESH_NODES_MAX];   /* by shard: the store_step_stage of its step in this round */
+    bool is_followed[MESH_NODES_MAX]; /* by shard: it has reported, and any phases with it have started */
 } store_reconciler;
 
 /* Call these functions only on a ready leader. */

@@ -18,6 +18,9 @@
  * A chat and a member's state feed may also disagree on the read position. Both get the later position, limited to the
  * entries that exist.
  *
+ * Several shards then start paused, and reconcile as after a salvage (store/core/reconciler.h). That repairs the other
+ * state that they share, such as blocks (docs/internals/mirrored-state.md). A trial copy gets only the repairs above.
+ *
  * The restored ring gets a higher version number (epoch) than any shard has recorded, because a shard can reject
  * requests that carry an older one. The ring starts without routers, and each router joins by renewing its lease. */
 #ifndef STORE_RESTORE_H

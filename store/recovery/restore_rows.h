@@ -15,6 +15,7 @@ typedef struct restore {
     restore_shard *shards; /* the n shards of the backup, with their databases open */
     /* The ring from shard 0's backup. If the cluster never had a ring, this one has version (epoch) 0. */
     mesh_ring *ring;
+    uint32_t level; /* the highest cluster level in the ring of any shard */
     mesh_arena *arena;
     mesh_rand rand; /* generates the history IDs (eras) and Raft IDs of the restored shards */
     /* The restored generations are above this one, and derive from this time. A trial copy keeps those of the backup.

@@ -1,5 +1,5 @@
-/* Simulates `parley backup` and `parley restore`. Shards are copied while the cluster is idle; the tests of
- * store/recovery/restore_repair.c cover shards copied at different times. */
+/* Simulates `parley backup` and `parley restore`. Shards are copied while the cluster is idle, and sim_backup_again
+ * copies one of them later. */
 #include "tests/simulator/impl.h"
 
 #include <assert.h>

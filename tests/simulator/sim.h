@@ -540,7 +540,7 @@ bool sim_backup_make(sim *s);
  * the others. */
 bool sim_backup_again(sim *s, uint32_t shard);
 /* Restarts all nodes on data restored from the backup. Later changes are lost, and every client resyncs. Returns false
- * if there is no backup or a membership operation is in progress. */
+ * if there is no backup or a membership operation is in progress. Several shards start paused, and reconcile. */
 bool sim_restore(sim *s);
 
 /* ---- disasters (disaster.c) ---- */

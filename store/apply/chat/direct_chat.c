@@ -250,9 +250,25 @@ static void apply_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *mar
         fsm->error = MESH_CORRUPT;
     } else if (marks->block > row.block) {
         row.block = marks->block;
+        if (fsm->level >= STORE_GROUP_LEVEL_V2_1) {
+            row.blocked = marks->person;
+        }
         /* The chat does not exist yet, so record the block in the user's member row ahead of time. Cache the row
          * (STORE_ROW_ENTRY), because a later request in the same Raft log entry may create the chat and must find
          * it. */
+        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
+    }
+}
+
+void store_direct_chat_lower_early_block(store_fsm *fsm, const char *chat, const char *user, uint32_t from, uint32_t to)
+{
+    Store__MemberRow row;
+    store_key key;
+    store_key_member(&key, mesh_id_slot(fsm->hash_key, chat), chat, user);
+    if (load_row(fsm, &key, &row) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+    } else if (row.block == from && from > to) {
+        row.block = to;
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
     }
 }

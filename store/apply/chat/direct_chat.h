@@ -24,6 +24,10 @@ void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *us
  * then becomes a member, if that is `by` or the ID is in use again (store/apply/chat/vacancy.h). */
 void store_direct_chat_admit_next_owners(store_fsm *fsm, store_chat *chat, const char *by);
 
+/* For a chat that does not exist yet: lowers the user's block counter to `to`, if it is still `from`. */
+void store_direct_chat_lower_early_block(store_fsm *fsm, const char *chat, const char *user, uint32_t from,
+                                         uint32_t to);
+
 /* Makes the user leave a direct chat. */
 void store_direct_chat_leave(store_fsm *fsm, store_chat *chat, const char *user);
 /* Tells the shard of a member who has left. */

@@ -228,7 +228,8 @@ typedef struct store_fsm {
     /* Random ID that identifies the history of this shard's inboxes. It is 0 until the first log entry (genesis) is
      * applied. */
     uint64_t era;
-    mesh_generation generation; /* all zeros in generation 1, until the history has an ID */
+    mesh_generation generation;   /* all zeros in generation 1, until the history has an ID */
+    uint64_t restored_generation; /* as in store.ShardRow */
     /* These three are described in store/apply/reconcile/reconciliation.h. */
     Mesh__RecoveryState recovery;
     store_reconciled reconciled[MESH_NODES_MAX]; /* by shard */

@@ -6,8 +6,9 @@
 #include "mesh/os/log.h"
 #include "store/apply/reconcile/reconcile_chats.h"
 #include "store/apply/reconcile/reconcile_users.h"
+#include "store/kv/omap.h"
 
-#define STEP_ROWS 20000 /* rows that one step reads */
+#define STEP_ROWS 20000 /* rows that one round reads */
 
 typedef enum item_owner { OF_SHARD, OF_USER, OF_CHAT } item_owner;
 
@@ -69,31 +70,85 @@ static void select_row(store_selection *s, const phase *p, store_scan *scan)
     }
 }
 
-mesh_ms store_phases_select(store_fsm *fsm, mesh_arena *arena, Mesh__ReconcileStep *step, size_t enough)
+/* Returns the step of the shard for which the item was selected. */
+static Mesh__ReconcileStep *step_of(const store_selection *s, const phase *p, const Mesh__ReconcileItem *item)
 {
-    const phase *p = &phases[step->phase];
-    if (p->table == 0) {
+    const mesh_ring *ring = s->fsm->ring;
+    Mesh__ReconcileStep *step = s->of[mesh_ring_shard_of(ring, p->owner == OF_CHAT ? item->user : item->chat)];
+    if (step != NULL) {
+        return step;
+    }
+    return s->of[p->owner == OF_SHARD ? s->fsm->shard : mesh_ring_shard_of(ring, item->person)];
+}
+
+static void distribute(const store_selection *s, const phase *p, store_round *round)
+{
+    const Mesh__ReconcileStep *all = s->step;
+    for (size_t i = 0; i < round->n_steps; i++) {
+        round->steps[i].last = all->last;
+        round->steps[i].items = mesh_arena_alloc(s->arena, (all->n_items + 1) * sizeof *all->items);
+    }
+    for (size_t i = 0; i < all->n_items; i++) {
+        Mesh__ReconcileStep *step = step_of(s, p, all->items[i]);
+        step->items[step->n_items++] = all->items[i];
+    }
+}
+
+static bool is_past_limit(const store_round *round, const store_scan *scan)
+{
+    return scan->valid && round->limit.size > 0 && store_omap_compare(scan->key, round->limit) > 0;
+}
+
+mesh_ms store_phases_select(store_fsm *fsm, mesh_arena *arena, store_round *round, size_t enough)
+{
+    Mesh__ReconcileStep all = round->steps[0];
+    const phase *p = &phases[all.phase];
+    if (p->table == 0 || (round->is_restore && all.phase == STORE_PHASE(COPIES))) {
         return 0;
     }
-    store_selection s = { fsm, arena, step };
+    store_selection s = { fsm, arena, &all, mesh_arena_alloc(arena, MESH_NODES_MAX * sizeof *s.of) };
+    for (size_t i = 0; i < round->n_steps; i++) {
+        s.of[round->steps[i].shard] = &round->steps[i];
+    }
     store_key *last = mesh_arena_alloc(arena, sizeof *last);
-    step->items = mesh_arena_alloc(arena, STORE_SELECTION_MAX * sizeof *step->items);
+    all.items = mesh_arena_alloc(arena, STORE_SELECTION_MAX * sizeof *all.items);
     store_pace pace = store_pace_begin(&fsm->pacing);
     store_scan scan = store_scan_table(fsm->kv, p->table);
-    store_scan_after(&scan, (mesh_slice){ step->after.data, step->after.len });
-    for (size_t rows = 0; store_scan_next(&scan) && rows < STEP_ROWS && step->n_items < enough &&
-                          fsm->error == MESH_OK && store_pace_allows(&pace);
-         rows++) {
+    store_scan_after(&scan, (mesh_slice){ all.after.data, all.after.len });
+    for (; store_scan_next(&scan) && !is_past_limit(round, &scan) && round->rows < STEP_ROWS && all.n_items < enough &&
+           fsm->error == MESH_OK && store_pace_allows(&pace);
+         round->rows++) {
         select_row(&s, p, &scan);
         if (scan.key.size <= STORE_KEY_MAX) {
             store_key_from(last, scan.key);
         }
     }
-    if (!store_fsm_close_scan(fsm, &scan)) {
-        step->last = (ProtobufCBinaryData){ last->size, last->data };
+    if (is_past_limit(round, &scan)) {
+        store_key_from(last, round->limit); /* the row at the limit may be gone */
     }
+    if (!store_fsm_close_scan(fsm, &scan)) {
+        all.last = (ProtobufCBinaryData){ last->size, last->data };
+    }
+    distribute(&s, p, round);
     store_fsm_evict(fsm);
     return store_pace_pause_ms(&pace, 0);
+}
+
+/* Keys are sorted by their slot, which is a hash, so all slots have about as many rows. */
+unsigned store_phases_percent(const store_fsm *fsm, const Mesh__ReconcileStep *step)
+{
+    if (step->after.len < STORE_KEY_SLOT) {
+        return 0;
+    }
+    const unsigned current = (unsigned)step->after.data[1] << 8 | step->after.data[2];
+    unsigned passed = 0, all = 0;
+    for (mesh_slot slot = 0; slot < MESH_SLOTS; slot++) {
+        if (owns(fsm, &phases[step->phase], slot)) {
+            passed += slot < current;
+            all++;
+        }
+    }
+    return all > 0 ? 100 * passed / all : 0;
 }
 
 bool store_phases_needs_answer(const Mesh__ReconcileStep *step)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/base/num.h"
+#include "mesh/version.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
@@ -31,21 +32,46 @@ static bool concerns_user(const store_selection *s, const char *chat, const char
     return mesh_qid_chat_valid(chat) && mesh_qid_valid(user) && store_selection_concerns(s, user);
 }
 
+static Mesh__ReconcileItem *add_member(store_selection *s, const store_selected_row *row)
+{
+    Mesh__ReconcileItem *item = store_selection_add(s, row->second, row->owner);
+    item->chat_end = mesh_arena_alloc(s->arena, sizeof *item->chat_end);
+    mesh__chat_end__init(item->chat_end);
+    return item;
+}
+
+/* The block of a stranger is stored before the direct chat exists. */
+static void select_early_block(store_selection *s, const store_selected_row *row)
+{
+    const Store__MemberRow *member = store_scan_try_unpack(row->scan, &store__member_row__descriptor, s->arena);
+    if (member != NULL && mesh_qid_valid(member->blocked)) {
+        Mesh__ReconcileItem *item = add_member(s, row);
+        item->chat_end->block = member->block;
+        item->person = member->blocked;
+    }
+}
+
 /* Loading the chat finds its bad rows before a log entry needs them. */
 void store_reconcile_chats_select_member(store_selection *s, const store_selected_row *row)
 {
-    const store_chat *chat = concerns_user(s, row->owner, row->second) ? find_chat(s->fsm, row->owner) : NULL;
-    const store_member *member = chat != NULL ? store_chat_record(chat, row->second) : NULL;
+    if (!concerns_user(s, row->owner, row->second)) {
+        return;
+    }
+    const store_chat *chat = find_chat(s->fsm, row->owner);
+    if (chat == NULL) {
+        select_early_block(s, row);
+        return;
+    }
+    const store_member *member = store_chat_record(chat, row->second);
     if (member == NULL) {
         return;
     }
-    Mesh__ReconcileItem *item = store_selection_add(s, member->user, chat->id);
-    item->chat_end = mesh_arena_alloc(s->arena, sizeof *item->chat_end);
-    mesh__chat_end__init(item->chat_end);
+    Mesh__ReconcileItem *item = add_member(s, row);
     item->chat_end->hide = member->hide;
     item->chat_end->block = member->block;
     item->chat_end->guest_version = member->guest_version;
     item->chat_end->deleted_version = member->deleted_version;
+    item->chat_end->vacated_by = member->vacancy == STORE_VACANCY_UNUSED ? member->erasure : 0;
     if (member->block > 0 && chat->n_members == 2) {
         item->person = mesh_arena_strdup(s->arena, chat->members[chat->members[0] == member ? 1 : 0]->user);
     }
@@ -87,6 +113,10 @@ static void add_counters(store_fsm *fsm, mesh_arena *arena, const Mesh__Reconcil
     inbox->guest_version = user != NULL ? user->guest_version : 0;
     inbox->deleted_version = user != NULL ? user->deleted_version : 0;
     inbox->name_version = user != NULL ? user->name_version : 0;
+    if (item->chat_end->vacated_by != 0 && user != NULL && user->erasing != NULL) {
+        inbox->erasure = user->erasing->number;
+        inbox->has_owner = user->erasing->has_owner;
+    }
     if (item->chat_end->hide > 0) {
         store_key_state(&key, slot, item->user, STORE_STATE_SETTINGS);
         const Mesh__Settings *settings = load_state(fsm, arena, &key)->settings;
@@ -143,6 +173,21 @@ static void lower_counters(store_fsm *fsm, store_chat *chat, store_member *membe
     }
 }
 
+/* If the user's shard has lost the erasure, it would never claim the user's place in a direct chat. */
+static void match_vacancy(store_fsm *fsm, store_chat *chat, store_member *member, const Mesh__ReconcileItem *item)
+{
+    const Mesh__InboxEnd *user = item->inbox_end;
+    if (fsm->level < STORE_GROUP_LEVEL_V2_1 || member->vacancy != STORE_VACANCY_UNUSED ||
+        member->erasure != item->chat_end->vacated_by || member->erasure <= user->erasure) {
+        return;
+    }
+    member->erasure = user->erasure;
+    if (user->erasure == 0 || user->has_owner) {
+        member->vacancy = STORE_VACANCY_CLAIMED;
+    }
+    store_chat_save_member(chat, member, fsm->rows);
+}
+
 static void send_read_position(store_fsm *fsm, const store_chat *chat, store_member *member,
                                const Mesh__InboxEnd *inbox)
 {
@@ -166,12 +211,19 @@ static bool was_just_queued(const store_fsm *fsm, const store_chat *chat, uint64
 
 void store_reconcile_chats_apply_member(store_fsm *fsm, const Mesh__ReconcileItem *item)
 {
-    store_chat *chat = item->inbox_end != NULL && item->chat_end != NULL ? find_chat(fsm, item->chat) : NULL;
+    if (item->inbox_end == NULL || item->chat_end == NULL) {
+        return;
+    }
+    store_chat *chat = find_chat(fsm, item->chat);
+    if (chat == NULL && item->person[0] != '\0' && fsm->level >= STORE_GROUP_LEVEL_V2_1) {
+        store_direct_chat_lower_early_block(fsm, item->chat, item->user, item->chat_end->block, item->inbox_end->block);
+    }
     store_member *member = chat != NULL ? store_chat_record(chat, item->user) : NULL;
     if (member == NULL) {
         return;
     }
     lower_counters(fsm, chat, member, item);
+    match_vacancy(fsm, chat, member, item);
     const uint64_t end = store_member_end(member, chat->head_seq);
     if (end > item->inbox_end->last_seq && !was_just_queued(fsm, chat, end)) {
         store_redelivery_repeat(fsm, chat, end);

@@ -1,6 +1,8 @@
 /* Selects and corrects the rows of users that refer to a recovered shard. */
 #include "store/apply/reconcile/reconcile_users.h"
 
+#include "mesh/base/num.h"
+#include "mesh/version.h"
 #include "store/apply/chat/members/group_presence.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/placeholder_user.h"
@@ -80,7 +82,7 @@ void store_reconcile_users_select_follow(store_selection *s, const store_selecte
 /* The recovered shard empties all of its copies, because it may have lost the edits and deletions of any. */
 void store_reconcile_users_select_copy(store_selection *s, const store_selected_row *row)
 {
-    const bool is_recovered = s->step->shard == s->fsm->shard;
+    const bool is_recovered = s->of[s->fsm->shard] != NULL;
     if (!mesh_qid_chat_valid(row->owner) || !(is_recovered || store_selection_concerns(s, row->owner))) {
         return;
     }
@@ -173,6 +175,28 @@ static void send_what_was_lost(store_fsm *fsm, store_user *user, const Mesh__Rec
     }
 }
 
+/* Repeats the notices of an erasure's handover, and of the ID's next owner. Both are idempotent. A recovered shard 0
+ * may have lowered the ring's level. The chat's shard could then refuse them, which would prolong the pause. */
+static void repeat_handover(store_fsm *fsm, store_user *user, char *chat, const Store__UserChatRow *row)
+{
+    const store_erasing *erasing = user->erasing;
+    if (mesh_min(fsm->level, mesh_ring_level(fsm->ring)) < STORE_GROUP_LEVEL_V2_1 || erasing == NULL ||
+        row->handed_over != erasing->number) {
+        return;
+    }
+    Mesh__Handover handover = MESH__HANDOVER__INIT;
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    handover.erasure = erasing->number;
+    marks.to = chat;
+    marks.user = user->id;
+    marks.handover = &handover;
+    store_notice_enqueue(fsm, &marks);
+    if (erasing->has_owner && mesh_id_is_direct(chat)) {
+        handover.has_owner = true;
+        store_notice_enqueue(fsm, &marks);
+    }
+}
+
 static void rewind_position(store_fsm *fsm, store_user *user, const Mesh__ReconcileItem *item)
 {
     const Mesh__ChatEnd *end = item->chat_end;
@@ -207,6 +231,7 @@ static void rewind_position(store_fsm *fsm, store_user *user, const Mesh__Reconc
     }
     if (end->readable_seq > 0) {
         send_what_was_lost(fsm, user, item, &row, state);
+        repeat_handover(fsm, user, item->chat, &row);
     }
 }
 

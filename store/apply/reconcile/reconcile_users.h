@@ -6,7 +6,8 @@
 #include "store/apply/reconcile/selection.h"
 
 /* A user's position in a chat is rewound (store/apply/reconcile/rewind.h). The chat is also told what it has lost about
- * the user: the read position, a clearing, hidden receipts, a message request, the guest mark and changed keys. */
+ * the user: the read position, a clearing, hidden receipts, a message request, the guest mark, changed keys and
+ * the handover of an erased ID. */
 store_selector store_reconcile_users_select_position;
 store_item_answerer store_reconcile_users_answer;
 store_item_handler store_reconcile_users_apply;

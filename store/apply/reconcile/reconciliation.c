@@ -6,7 +6,7 @@
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/notice/notice.h"
-#include "store/apply/reconcile/phases.h"
+#include "store/kv/omap.h"
 
 static void remember(store_fsm *fsm, uint32_t shard, const Store__ReconciliationRow *row)
 {
@@ -27,7 +27,7 @@ mesh_err store_reconciliation_load(store_fsm *fsm)
             store_scan_unpack(&scan, &store__reconciliation_row__descriptor, fsm->arena);
         if (row == NULL || scan.key.size != prefix.size + sizeof(uint64_t) ||
             store_key_number(scan.key) >= MESH_NODES_MAX || row->generation == 0 ||
-            row->phase > STORE_PHASE(FINISHED)) {
+            row->phase > STORE_PHASE(FINISHED) || row->after.len > STORE_KEY_MAX) {
             err = MESH_CORRUPT;
         } else {
             remember(fsm, (uint32_t)store_key_number(scan.key), row);
@@ -70,7 +70,7 @@ static Store__ReconciliationRow load_row(store_fsm *fsm, mesh_arena *arena, uint
     return row;
 }
 
-Mesh__ReconcileStep store_reconciliation_position(store_fsm *fsm, mesh_arena *arena, uint32_t shard)
+static Mesh__ReconcileStep position_of(store_fsm *fsm, mesh_arena *arena, uint32_t shard)
 {
     Mesh__ReconcileStep step = MESH__RECONCILE_STEP__INIT;
     step.shard = shard;
@@ -80,11 +80,57 @@ Mesh__ReconcileStep store_reconciliation_position(store_fsm *fsm, mesh_arena *ar
     return step;
 }
 
+/* After a salvage of this shard, its generation differs from that of the restore. */
+static bool is_restored_together(const store_fsm *fsm, uint64_t generation)
+{
+    return generation == fsm->restored_generation && generation == fsm->generation.number;
+}
+
+static mesh_slice after_of(const Mesh__ReconcileStep *step)
+{
+    return (mesh_slice){ step->after.data, step->after.len };
+}
+
+store_round store_reconciliation_next_round(store_fsm *fsm, mesh_arena *arena)
+{
+    const uint32_t first = store_reconciliation_unfinished(fsm);
+    store_round round = {
+        .steps = mesh_arena_alloc(arena, fsm->n_reconciling * sizeof *round.steps),
+        .n_steps = 1,
+        .is_restore = is_restored_together(fsm, fsm->reconciled[first].generation),
+    };
+    round.steps[0] = position_of(fsm, arena, first);
+    for (uint32_t shard = first + 1; shard < MESH_NODES_MAX; shard++) {
+        const store_reconciled *known = &fsm->reconciled[shard];
+        if (known->phase != round.steps[0].phase || is_restored_together(fsm, known->generation) != round.is_restore) {
+            continue;
+        }
+        const Mesh__ReconcileStep step = position_of(fsm, arena, shard);
+        const int order = store_omap_compare(after_of(&step), after_of(&round.steps[0]));
+        if (order < 0) {
+            round.limit = after_of(&round.steps[0]);
+            round.n_steps = 0;
+        }
+        if (order <= 0) {
+            round.steps[round.n_steps++] = step;
+        } else if (round.limit.size == 0 || store_omap_compare(after_of(&step), round.limit) < 0) {
+            round.limit = after_of(&step);
+        }
+    }
+    return round;
+}
+
 static bool is_next(const Store__ReconciliationRow *row, const Mesh__ReconcileStep *step)
 {
     return step->generation == row->generation && step->phase == (Mesh__ReconcilePhase)row->phase &&
            step->after.len == row->after.len &&
            (row->after.len == 0 || memcmp(step->after.data, row->after.data, row->after.len) == 0);
+}
+
+bool store_reconciliation_is_next(store_fsm *fsm, mesh_arena *arena, const Mesh__ReconcileStep *step)
+{
+    const Store__ReconciliationRow row = load_row(fsm, arena, step->shard);
+    return is_next(&row, step);
 }
 
 static void advance(const store_fsm *fsm, Store__ReconciliationRow *row, const Mesh__ReconcileStep *step)

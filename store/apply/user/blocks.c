@@ -459,6 +459,9 @@ static void send_block(store_fsm *fsm, const store_user *user, const Mesh__Perso
     marks.user = user->id;
     marks.block = person->block;
     marks.handover = handover;
+    if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && person->blocked) {
+        marks.person = person->user;
+    }
     store_notice_send(fsm, &marks);
     Mesh__Marks hides = MESH__MARKS__INIT;
     hides.to = person->user;

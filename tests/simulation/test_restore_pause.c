@@ -1,0 +1,302 @@
+/* Restored shards start paused and reconcile, in one scan and without a second resync. */
+#include "mesh/version.h"
+#include "scenario.h"
+#include "store/core/core_state.h"
+#include "store/kv/tables.h"
+#include "tests/simulator/salvage.h"
+
+#define RECONCILE_MS 30000
+
+static const sim_op *finished(sim *s, const sim_op *op)
+{
+    WITHIN(s, RECONCILE_MS, op->state != OP_WAITING);
+    assert_int_equal(op->state, OP_DONE);
+    sim_run(s, 2000);
+    return op;
+}
+
+static void wait_until_reconciled(sim *s)
+{
+    WITHIN(s, RECONCILE_MS, sim_salvage_is_reconciled(s));
+    sim_run(s, 3000);
+}
+
+static store_fsm *fsm_of(sim *s, uint32_t shard)
+{
+    char leader[32];
+    scenario_leader(s, shard, leader);
+    return sim_store_at(s, leader)->fsm;
+}
+
+static unsigned long long leader_metric(sim *s, uint32_t shard, const char *name)
+{
+    char leader[32];
+    scenario_leader(s, shard, leader);
+    return scenario_store_metric(s, leader, name);
+}
+
+/* For the tests whose history the checker of scenario_end cannot follow. */
+static void end_unchecked(sim **s_p)
+{
+    assert_string_equal(sim_violations(*s_p), "");
+    sim_destroy(s_p);
+}
+
+/* ---- what is repaired ---- */
+
+/* Gil's inbox is on one shard, and the direct chat with the peer is on the other. The chat does not exist yet. */
+typedef struct pair {
+    sim *s;
+    sim_client *gil, *peer;
+    uint32_t of_user;
+    mesh_qid chat;
+} pair;
+
+static pair new_pair(void)
+{
+    pair p = { .s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 29900 }) };
+    p.gil = scenario_connect(p.s, "gil", "phone", "edge1");
+    p.of_user = sim_shard(p.s, "default/gil");
+    char peer[32];
+    unsigned i = 0;
+    do {
+        snprintf(peer, sizeof peer, "default/user%u", i++);
+        mesh_id_direct("default/gil", peer, &p.chat);
+    } while (sim_shard(p.s, p.chat.s) == p.of_user);
+    p.peer = scenario_connect(p.s, mesh_qid_bare(peer), "phone", "edge1");
+    return p;
+}
+
+static void start_chat(const pair *p)
+{
+    finished(p->s, sim_send(p->peer, "gil", "hello"));
+    finished(p->s, sim_send(p->gil, p->peer->user, "hi"));
+}
+
+static void restore_with_later(const pair *p, uint32_t shard)
+{
+    assert_true(sim_backup_again(p->s, shard));
+    assert_true(sim_restore(p->s));
+    wait_until_reconciled(p->s);
+}
+
+static bool reaches(const pair *p, const sim_client *device)
+{
+    const Client__Sent *sent = sim_sent(finished(p->s, sim_send(p->peer, "gil", "after the restore")));
+    const sim_got *got = sim_find(device, sent->chat, sent->seq);
+    return got != NULL && strcmp(got->message->body, "after the restore") == 0;
+}
+
+static const store_member *member_of(const pair *p)
+{
+    store_chat *chat;
+    assert_int_equal(store_chats_get(fsm_of(p->s, 1 - p->of_user)->chats, p->chat.s, &chat), MESH_OK);
+    return store_chat_member(chat, "default/gil");
+}
+
+TEST(restored_block_list_applies_whichever_shard_was_copied_later)
+{
+    for (unsigned i = 0; i < 4; i++) {
+        const uint32_t later = i % 2;
+        const bool is_stranger = i >= 2;
+        pair p = new_pair();
+        if (!is_stranger) {
+            start_chat(&p);
+        }
+        assert_true(sim_backup_make(p.s));
+        finished(p.s, sim_block(p.gil, p.peer->user, true));
+        restore_with_later(&p, later);
+
+        WITHIN(p.s, RECONCILE_MS, sim_live(p.gil) && p.gil->resyncs == 2);
+        const bool is_delivered = reaches(&p, p.gil);
+        assert_int_equal(sim_blocks(p.gil, p.peer->user), later == p.of_user);
+        assert_int_equal(is_delivered, later != p.of_user);
+        sim_destroy(&p.s);
+    }
+}
+
+TEST(chat_that_was_copied_earlier_hides_read_receipts_again)
+{
+    pair p = new_pair();
+    start_chat(&p);
+    assert_true(sim_backup_make(p.s));
+    finished(p.s, sim_hide_read(p.gil, true));
+    restore_with_later(&p, p.of_user);
+
+    const Client__Sent *sent = sim_sent(finished(p.s, sim_send(p.peer, "gil", "read in secret")));
+    finished(p.s, sim_read(p.gil, sent->chat, sent->seq));
+    assert_int_equal(member_of(&p)->read_seq, sent->seq);
+    assert_true(sim_state(p.peer, sent->chat)->others_read_seq < sent->seq);
+    sim_destroy(&p.s);
+}
+
+static void erase_gil(const pair *p)
+{
+    p->gil->held_back = true;
+    sim_bye(p->gil);
+    assert_true(sim_erase(p->s, "default/gil"));
+    WITHIN(p->s, RECONCILE_MS, sim_erased(p->s, "default/gil"));
+    sim_run(p->s, 3000);
+    assert_int_equal(member_of(p)->vacancy, STORE_VACANCY_UNUSED);
+}
+
+TEST(user_whose_shard_has_lost_the_erasure_receives_direct_messages)
+{
+    pair p = new_pair();
+    start_chat(&p);
+    assert_true(sim_backup_make(p.s));
+    erase_gil(&p);
+    restore_with_later(&p, 1 - p.of_user);
+    assert_true(reaches(&p, scenario_connect(p.s, "gil", "laptop", "edge1")));
+    sim_destroy(&p.s);
+}
+
+TEST(chat_that_has_lost_the_next_owner_delivers_to_that_user)
+{
+    pair p = new_pair();
+    start_chat(&p);
+    assert_true(sim_backup_make(p.s));
+    erase_gil(&p);
+    assert_true(sim_backup_again(p.s, 1 - p.of_user));
+    sim_client *heir = sim_next_owner(p.s, "gil");
+    sim_hello(heir, "edge1");
+    WITHIN(p.s, RECONCILE_MS, sim_live(heir) && member_of(&p)->vacancy == STORE_VACANCY_CLAIMED);
+    restore_with_later(&p, p.of_user);
+
+    assert_int_equal(member_of(&p)->vacancy, STORE_VACANCY_CLAIMED);
+    WITHIN(p.s, RECONCILE_MS, sim_live(heir));
+    assert_true(reaches(&p, heir));
+    sim_destroy(&p.s);
+}
+
+TEST(unused_id_stays_unused)
+{
+    pair p = new_pair();
+    start_chat(&p);
+    assert_true(sim_backup_make(p.s));
+    erase_gil(&p);
+    assert_true(sim_backup_again(p.s, 1 - p.of_user));
+    restore_with_later(&p, p.of_user);
+    assert_int_equal(member_of(&p)->vacancy, STORE_VACANCY_UNUSED);
+    sim_destroy(&p.s);
+}
+
+/* ---- eras and levels ---- */
+
+TEST(devices_resync_once_after_a_restore_and_again_after_a_later_salvage)
+{
+    for (uint32_t salvaged = 0; salvaged < 2; salvaged++) {
+        pair p = new_pair();
+        start_chat(&p);
+        assert_true(sim_backup_make(p.s) && sim_restore(p.s));
+        const uint64_t eras[] = { fsm_of(p.s, 0)->era, fsm_of(p.s, 1)->era };
+        wait_until_reconciled(p.s);
+        WITHIN(p.s, RECONCILE_MS, sim_live(p.gil) && p.gil->resyncs == 2);
+        for (uint32_t shard = 0; shard < 2; shard++) {
+            assert_int_equal(fsm_of(p.s, shard)->recovery, STORE_RECOVERY(DONE));
+            assert_int_equal(fsm_of(p.s, shard)->era, eras[shard]);
+        }
+
+        const char *store = salvaged == 0 ? "store1" : "store2";
+        sim_salvage_image(p.s, store, SIM_SALVAGE, sim_salvage_keep(p.s, store));
+        wait_until_reconciled(p.s);
+        assert_int_not_equal(fsm_of(p.s, 1 - salvaged)->era, eras[1 - salvaged]);
+        end_unchecked(&p.s);
+    }
+}
+
+TEST(restore_of_one_shard_has_no_pause)
+{
+    sim *s = scenario_new(1, 1, 29901);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    finished(s, sim_send(ann, "bob", "before"));
+    assert_true(sim_backup_make(s) && sim_restore(s));
+    assert_int_equal(fsm_of(s, 0)->recovery, STORE_RECOVERY(NONE));
+    finished(s, sim_send(ann, "bob", "after"));
+    assert_int_equal(leader_metric(s, 0, "parley_store_reconcile_rows_total"), 0);
+    scenario_end(&s);
+}
+
+TEST(restore_before_finalize_reconciles_at_the_previous_level)
+{
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 29902, .old_node = "edge1" });
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    const char *chat = scenario_group_at(s, ann, "bob", 1);
+    assert_true(sim_backup_make(s) && sim_restore(s));
+    wait_until_reconciled(s);
+    finished(s, sim_post(ann, chat, "after"));
+    for (uint32_t shard = 0; shard < 2; shard++) {
+        assert_int_equal(fsm_of(s, shard)->recovery, STORE_RECOVERY(DONE));
+        assert_int_equal(fsm_of(s, shard)->level, STORE_GROUP_LEVEL_MIN);
+    }
+    scenario_end(&s);
+}
+
+/* ---- the scan ---- */
+
+#define SHARDS 3
+#define GROUPS 100
+#define MEMBERS 40
+
+/* Each shard has enough memberships for several rounds. */
+static sim *restore_many_memberships(void)
+{
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = SHARDS, .no_readers = true, .seed = 29903 });
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    for (unsigned group = 0; group < GROUPS; group++) {
+        char members[MEMBERS * 16];
+        size_t size = 0;
+        for (unsigned i = 0; i < MEMBERS; i++) {
+            size +=
+                (size_t)snprintf(members + size, sizeof members - size, "%su%u-%u", i > 0 ? " " : "", group % 10, i);
+        }
+        scenario_acked(s, sim_create(ann, "a group", members, false), RECONCILE_MS);
+    }
+    assert_true(sim_backup_make(s) && sim_restore(s));
+    return s;
+}
+
+static size_t rows_to_scan(sim *s, uint32_t shard)
+{
+    return sim_leader_rows(s, shard, STORE_TABLE_USER_CHAT) + sim_leader_rows(s, shard, STORE_TABLE_STATE) +
+           sim_leader_rows(s, shard, STORE_TABLE_MEMBER);
+}
+
+TEST(each_restored_shard_scans_its_rows_once)
+{
+    sim *s = restore_many_memberships();
+    wait_until_reconciled(s);
+    for (uint32_t shard = 0; shard < SHARDS; shard++) {
+        assert_true(sim_leader_rows(s, shard, STORE_TABLE_USER_CHAT) > 1000);
+        assert_int_equal(leader_metric(s, shard, "parley_store_reconcile_rows_total"), rows_to_scan(s, shard));
+    }
+    end_unchecked(&s);
+}
+
+TEST(lost_query_repeats_only_its_round)
+{
+    sim *s = restore_many_memberships();
+    sim_lose(s, "store2", NULL, MESH__MSG__BODY_RECONCILE_STEP, 1);
+    wait_until_reconciled(s);
+    const size_t once = rows_to_scan(s, 1);
+    assert_in_range(leader_metric(s, 1, "parley_store_reconcile_rows_total"), once + 1, once + 500);
+    end_unchecked(&s);
+}
+
+TEST(leader_reports_its_phase_and_progress)
+{
+    sim *s = restore_many_memberships();
+    unsigned long long highest = 0;
+    WITHIN(s, RECONCILE_MS, leader_metric(s, 1, "parley_store_reconcile_phase") == STORE_PHASE(POSITIONS));
+    for (int ms = 0; ms < RECONCILE_MS && leader_metric(s, 1, "parley_store_reconcile_phase") == STORE_PHASE(POSITIONS);
+         ms++) {
+        const unsigned long long percent = leader_metric(s, 1, "parley_store_reconcile_percent");
+        highest = percent > highest ? percent : highest;
+        assert_int_equal(leader_metric(s, 1, "parley_store_paused"), 1);
+        sim_run(s, 1);
+    }
+    assert_in_range(highest, 50, 99);
+    wait_until_reconciled(s);
+    assert_int_equal(leader_metric(s, 1, "parley_store_reconcile_phase"), 0);
+    end_unchecked(&s);
+}
