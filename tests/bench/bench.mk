@@ -90,6 +90,11 @@ bench-threads: $(B)/parley
 	PARLEY=$(B)/parley node tests/bench/threads.mjs 1000 16
 .PHONY: bench-threads
 
+# Prints how long the pause after a restore lasts, per membership.
+bench-pause: $(B)/parley
+	PARLEY=$(B)/parley node tests/bench/pause.mjs
+.PHONY: bench-pause
+
 # Measures the CPU time of a call in the JavaScript and Python server SDKs. Needs `scripts/deps.sh python`.
 bench-server-sdks: $(B)/parley
 	PARLEY=$(B)/parley bash -c '. scripts/toolchains.sh && node tests/bench/server_sdks.mjs'
