@@ -144,6 +144,7 @@ static void load_erasing(store_user *user, const Store__UserRow *row)
                                           .was_reused = of->was_reused,
                                           .has_owner = of->has_owner,
                                           .batch_ms = of->batch_ms,
+                                          .recoveries = of->recoveries,
                                           .chats = of->chats,
                                           .unfinished_chats = of->left };
         snprintf(user->erasing->after, sizeof user->erasing->after, "%s", of->after);
@@ -354,6 +355,7 @@ static void put_erasing(const store_user *user, Store__UserRow *row, Store__Eras
         erasing->was_reused = user->erasing->was_reused;
         erasing->has_owner = user->erasing->has_owner;
         erasing->batch_ms = user->erasing->batch_ms;
+        erasing->recoveries = user->erasing->recoveries;
         row->erasing = erasing;
     }
 }

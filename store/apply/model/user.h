@@ -131,6 +131,7 @@ typedef struct store_erasing {
     bool was_reused;                  /* the ID was in use again before the handover began */
     bool has_owner;                   /* the direct chats have been told that the ID is in use again */
     uint64_t batch_ms;                /* when the latest batch of chats was asked for its handover */
+    uint64_t recoveries;              /* identifies the recoveries that the shard knew of at the start */
 } store_erasing;
 
 typedef struct store_user {

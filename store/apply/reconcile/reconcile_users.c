@@ -235,21 +235,13 @@ static void rewind_position(store_fsm *fsm, store_user *user, const Mesh__Reconc
     }
 }
 
-static void repeat_block(store_fsm *fsm, store_user *user, const char *person)
-{
-    const store_state_item *block = store_state_feed_block(fsm, user, person);
-    if (block != NULL) {
-        (void)store_blocks_set(fsm, user, person, block->row.person->blocked);
-    }
-}
-
 void store_reconcile_users_apply(store_fsm *fsm, const Mesh__ReconcileItem *item)
 {
     store_user *user;
     if (store_users_get(fsm->users, item->user, &user) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
     } else if (item->person[0] != '\0') {
-        repeat_block(fsm, user, item->person);
+        store_blocks_repeat(fsm, user, item->person);
     } else if (item->chat_end != NULL) {
         rewind_position(fsm, user, item);
     }

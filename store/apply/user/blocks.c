@@ -489,6 +489,21 @@ mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person
     return FAULT_NONE;
 }
 
+void store_blocks_repeat(store_fsm *fsm, store_user *user, const char *person)
+{
+    const store_state_item *item = store_state_feed_block(fsm, user, person);
+    if (item == NULL || item->row.person->block == 0) {
+        return;
+    }
+    if (item->row.concealed && user->erasing != NULL) { /* another erasure would find no block to lift */
+        Mesh__Handover handover = MESH__HANDOVER__INIT;
+        handover.erasure = user->erasing->number;
+        send_block(fsm, user, item->row.person, &handover);
+    } else {
+        send_block(fsm, user, item->row.person, NULL);
+    }
+}
+
 void store_blocks_erase(store_fsm *fsm, store_user *user, const char *person)
 {
     store_state_item *item = store_state_feed_block(fsm, user, person);

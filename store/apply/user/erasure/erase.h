@@ -42,7 +42,8 @@
 #define STORE_ERASE_COPIES 20000
 
 /* If an erasure is still unfinished after this long, a new erase request restarts it. Each batch of an erasure is
- * triggered by a message in an outbox. Restoring a backup can lose that message, and the erasure then stalls. */
+ * triggered by a message in an outbox. Restoring a backup can lose that message, and the erasure then stalls. From
+ * level 17, a request also restarts an erasure during which a shard was recovered. */
 #define STORE_ERASE_RESTART_MS (3600u * 1000)
 
 /* Runs the next batch of a user's erasure, on the user's shard. If marks->chat is set, first records that the user's

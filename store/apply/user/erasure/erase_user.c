@@ -258,6 +258,24 @@ static void drop_settings(store_fsm *fsm, store_user *user)
     (void)store_presence_audience(fsm, user, &defaults);
 }
 
+/* Returns a number that changes with each recovery of any shard, from level 17. */
+static uint64_t identify_recoveries(const store_fsm *fsm)
+{
+    uint64_t number = 0;
+    for (size_t shard = 0; shard < MESH_NODES_MAX && fsm->level >= STORE_GROUP_LEVEL_V2_1; shard++) {
+        number += fsm->reconciled[shard].generation;
+    }
+    return number;
+}
+
+/* Returns true if a new request can rely on the user's current erasure. A recovery may have undone its work in some
+ * chats, or have lost the notices that it waits for. */
+static bool is_running(const store_fsm *fsm, const store_erasing *erasing)
+{
+    return erasing != NULL && erasing->phase != STORE_ERASE_DONE && !erasing->was_reused &&
+           fsm->stamp < erasing->number + STORE_ERASE_RESTART_MS && erasing->recoveries == identify_recoveries(fsm);
+}
+
 static void begin(store_fsm *fsm, store_user *user, bool guests_inherit_last)
 {
     Mesh__Revoke all = MESH__REVOKE__INIT;
@@ -268,6 +286,7 @@ static void begin(store_fsm *fsm, store_user *user, bool guests_inherit_last)
     }
     *user->erasing = (store_erasing){ .number = mesh_max(fsm->stamp, before + 1), .phase = STORE_ERASE_IN_CONTACTS };
     user->erasing->guests_inherit_last = guests_inherit_last;
+    user->erasing->recoveries = identify_recoveries(fsm);
     store_revoked_tokens_free(user); /* the records of logouts name the user's devices */
     const uint64_t logged_out_ms = fsm->level >= STORE_GROUP_LEVEL_V2_1 ? fsm->stamp : 0;
     store_revoked_tokens_add(user, &all, NULL, logged_out_ms, fsm->stamp, fsm->level);
@@ -307,8 +326,7 @@ void store_apply_erase(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
-    bool runs = user->erasing != NULL && user->erasing->phase != STORE_ERASE_DONE && !user->erasing->was_reused &&
-                fsm->stamp < user->erasing->number + STORE_ERASE_RESTART_MS;
+    const bool runs = is_running(fsm, user->erasing);
     if (!msg->erase->look && !runs && store_notice_budget_spent(fsm)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
         return;

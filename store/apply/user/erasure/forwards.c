@@ -29,6 +29,12 @@ void store_forwards_notify(store_fsm *fsm, const Mesh__Entry *message)
     store_notice_enqueue(fsm, &marks);
 }
 
+/* A recovery of the chat's shard can undo a visit, and the next erasure must then find the chat again. */
+static bool keeps_rows(const store_fsm *fsm)
+{
+    return fsm->level >= STORE_GROUP_LEVEL_V2_1;
+}
+
 /* A missing row is returned empty. */
 static Store__ForwardsRow load(store_fsm *fsm, const store_key *key)
 {
@@ -74,7 +80,9 @@ void store_forwards_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
     const uint64_t seq = marks->forward->seq;
     if (is_late(user->erasing, marks->forward)) {
         visit(fsm, user, marks->chat, &(Store__ForwardsRow){ .first_seq = seq, .last_seq = seq });
-        return;
+        if (!keeps_rows(fsm)) {
+            return;
+        }
     }
     store_key key;
     store_key_forwards(&key, user->slot, user->id, marks->chat);
@@ -133,10 +141,11 @@ void store_forwards_apply_report(store_fsm *fsm, store_user *user, const Mesh__M
         return;
     }
     const Mesh__ForwardRange *visited = report->erasing->forwards;
-    if (row.first_seq == visited->first_seq && row.last_seq == visited->last_seq) {
+    const bool has_grown = row.first_seq != visited->first_seq || row.last_seq != visited->last_seq;
+    if (!has_grown && !keeps_rows(fsm)) {
         store_rows_remove(fsm->rows, &key);
     } else {
-        row.erase = 0; /* the next erasure must find the forwards that were recorded during the visit */
+        row.erase = 0; /* so that a repeated report has no effect */
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
     }
     user->erasing->unfinished_chats -= user->erasing->unfinished_chats > 0 ? 1 : 0;

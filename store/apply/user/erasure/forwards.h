@@ -5,9 +5,12 @@
  * learn of those chats, so no request reads the rows.
  *
  * An erasure *visits* the chats of these rows after the user's own chats: each chat deletes the forwards in its range
- * (store/apply/chat/erase_chat.c), and its report deletes the row. A forward can be copied until it is deleted, so a
- * notice can arrive after the erasure has passed its row, or has ended. Such a notice starts a visit of its own, which
- * no erasure waits for.
+ * (store/apply/chat/erase_chat.c), and reports that. A forward can be copied until it is deleted, so a notice can
+ * arrive after the erasure has passed its row, or has ended. Such a notice starts a visit of its own, which no erasure
+ * waits for.
+ *
+ * From level 17, the rows stay and include those late forwards. A recovery of a chat's shard can restore deleted
+ * forwards, so each later erasure visits the chat again. Below that level, the report deletes the row.
  *
  * The user can return with a new token. The forward of a message from after the erasure's start is only recorded, and
  * a row that has grown during its visit stays for the next erasure. A visit deletes all forwards in its range, though,

@@ -1,5 +1,6 @@
 /* Tests that an erasure deletes the forwards of a user's messages, in chats that the user has never been in. */
 #include "store/apply/user/erasure/erase.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/subscribers.h"
 #include "tests/fixtures/store/two_shards.h"
@@ -92,7 +93,7 @@ TEST(erasure_deletes_the_forwards_in_groups_and_channels_and_nothing_else)
     erase_and_wait(&w);
     assert_int_equal(find(&w, CANARY), 0);
     assert_int_equal(change_count_rows_with(w.chats, "words of cyd"), kept);
-    assert_int_equal(fixture_rows(w.users, "0"), 0);
+    assert_int_equal(fixture_rows(w.users, "0"), 2);
     assert_int_equal(erase(&w, true)->chats, 3);
     assert_int_equal(erase(&w, true)->left, 0);
     pair_destroy(w.p);
@@ -128,6 +129,22 @@ TEST(record_of_a_forward_moves_with_its_author)
 TEST(forward_that_is_stored_after_the_erasure_is_deleted)
 {
     world w = world_new();
+    fixture_sleep(w.users, 10);
+    erase_and_wait(&w);
+    forward(&w, w.group, CANARY);
+    pair_settle(w.p);
+    assert_int_equal(find(&w, CANARY), 0);
+    erase_and_wait(&w);
+    assert_int_equal(erase(&w, true)->chats, 2);
+    pair_destroy(w.p);
+}
+
+TEST(erasure_deletes_the_records_until_finalize)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V2);
+    world w = world_new();
+    forward(&w, w.group, CANARY);
+    pair_settle(w.p);
     fixture_sleep(w.users, 10);
     erase_and_wait(&w);
     forward(&w, w.group, CANARY);
@@ -183,6 +200,22 @@ TEST(unfinished_erasure_keeps_only_the_forwards_of_later_messages)
     assert_true(find(&w, "a new life") > 0);
     erase_and_wait(&w);
     assert_int_equal(find(&w, "a new life"), 0);
+    pair_destroy(w.p);
+}
+
+TEST(request_restarts_a_running_erasure_only_after_a_recovery)
+{
+    world w = world_new();
+    forward(&w, w.group, CANARY);
+    pair_settle(w.p);
+    erase_until_visit(&w);
+    const uint64_t first = erase(&w, true)->number;
+    assert_int_equal(erase(&w, false)->number, first);
+
+    w.users->core->fsm->reconciled[1] = (store_reconciled){ .generation = 3, .phase = STORE_PHASE(FINISHED) };
+    const uint64_t second = erase(&w, false)->number;
+    assert_true(second > first);
+    assert_int_equal(erase(&w, false)->number, second);
     pair_destroy(w.p);
 }
 
