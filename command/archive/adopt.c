@@ -1,11 +1,11 @@
 /* Checks that an adoption replaces nothing by mistake, and writes it. */
 #include "command/archive/adopt.h"
 
+#include <sodium.h>
 #include <stdio.h>
 
 #include "command/archive/config_copy.h"
 #include "command/archive/session.h"
-#include "command/archive/source.h"
 #include "command/node/args.h"
 #include "mesh/base/rand.h"
 
@@ -87,13 +87,13 @@ static mesh_err check_history(adoption *a)
 
 /* Opens a run for each shard that continues nothing. An archiver then finds its cluster's history at the end of the
  * archive, and the previous owner finds another one. */
-static mesh_err write_adoption(const adoption *a, bool force)
+static mesh_err write_adoption(const cmd_source *source, const cmd_catalog *catalog, bool force)
 {
-    for (uint32_t shard = 0; shard < a->source.n_shards; shard++) {
+    for (uint32_t shard = 0; shard < source->n_shards; shard++) {
         size_t n;
-        const cmd_catalog_run *runs = cmd_catalog_runs_of(&a->catalog, shard, &n);
-        store_archive_object *marker = store_shipper_adopt(a->source.shippers[shard], n > 0 ? runs[n - 1].id.id : 0);
-        const mesh_err err = cmd_storage_put(a->storage, marker->name.s, mesh_buf_slice(&marker->bytes));
+        const cmd_catalog_run *runs = cmd_catalog_runs_of(catalog, shard, &n);
+        store_archive_object *marker = store_shipper_adopt(source->shippers[shard], n > 0 ? runs[n - 1].id.id : 0);
+        const mesh_err err = cmd_storage_put(catalog->storage, marker->name.s, mesh_buf_slice(&marker->bytes));
         store_archive_object_destroy(&marker);
         if (err != MESH_OK) {
             return err;
@@ -101,14 +101,14 @@ static mesh_err write_adoption(const adoption *a, bool force)
     }
     Store__ArchiveOwner owner = STORE__ARCHIVE_OWNER__INIT;
     owner.process = mesh_rand_seed();
-    owner.last_holder = cmd_session_holder(a->source.data);
+    owner.last_holder = cmd_session_holder(source->data);
     owner.holder = force ? owner.last_holder : 0; /* a running clone would pass for this cluster at first */
     owner.written_ms = (uint64_t)mesh_clock_now().wall;
-    if (a->catalog.owner != NULL) {
-        owner.has_media = a->catalog.owner->has_media;
-        owner.has_cold = a->catalog.owner->has_cold;
+    if (catalog->owner != NULL) {
+        owner.has_media = catalog->owner->has_media;
+        owner.has_cold = catalog->owner->has_cold;
     }
-    return cmd_storage_put_message(a->storage, CMD_CATALOG_OWNER, &owner, (mesh_slice){ 0 });
+    return cmd_storage_put_message(catalog->storage, CMD_CATALOG_OWNER, &owner, (mesh_slice){ 0 });
 }
 
 static mesh_err adopt(adoption *a, bool force)
@@ -127,7 +127,7 @@ static mesh_err adopt(adoption *a, bool force)
         err = check_history(a);
     }
     if (err == MESH_OK) {
-        err = write_adoption(a, force);
+        err = write_adoption(&a->source, &a->catalog, force);
     }
     return err;
 }
@@ -152,4 +152,62 @@ int cmd_adopt_run(const char *data, bool force)
     cmd_storage_destroy(&a.storage);
     cmd_source_close(&a.source);
     return err != MESH_OK;
+}
+
+/* ---- after a restore ---- */
+
+uint64_t cmd_adopt_fingerprint(const Store__ArchiveOwner *owner, const store_shipper_state *end)
+{
+    static const Store__ArchiveOwner none = STORE__ARCHIVE_OWNER__INIT;
+    const Store__ArchiveOwner *lease = owner != NULL ? owner : &none;
+    const uint64_t values[] = { lease->process, lease->written_ms, end->run, end->objects, end->index };
+    uint8_t bytes[sizeof values], hash[crypto_generichash_BYTES_MIN];
+    for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+        mesh_put_u64be(bytes + i * sizeof *values, values[i]);
+    }
+    (void)crypto_generichash(hash, sizeof hash, bytes, sizeof bytes, NULL, 0);
+    return mesh_get_u64be(hash) | 1;
+}
+
+/* An interrupted adoption has written the markers of some shards. It has not written the owner object, which the
+ * fingerprint of any other shard proves. */
+static mesh_err check_fingerprints(const cmd_source *source, cmd_catalog *catalog)
+{
+    size_t n_matching = 0, n_adopted = 0;
+    for (uint32_t shard = 0; shard < source->n_shards; shard++) {
+        const Mesh__TailSource *leader = store_shipper_source(source->shippers[shard]);
+        store_shipper_state end;
+        const mesh_err err = cmd_catalog_find_end(catalog, shard, &end);
+        if (err != MESH_OK) {
+            return err;
+        }
+        if (leader->fingerprint == cmd_adopt_fingerprint(catalog->owner, &end)) {
+            n_matching++;
+        } else if (leader->fingerprint != 0 && leader->era == end.era && end.objects == 0) {
+            n_adopted++;
+        }
+    }
+    if (n_matching == 0 || n_matching + n_adopted < source->n_shards) {
+        return cmd_storage_fail(catalog->storage, MESH_CONFLICT, "the archive has changed since the restore");
+    }
+    return MESH_OK;
+}
+
+mesh_err cmd_adopt_after_restore(const cmd_source *source, cmd_storage *storage)
+{
+    cmd_catalog catalog = { 0 };
+    mesh_err err = cmd_source_open_archive(source, false, storage, &catalog);
+    if (err == MESH_OK) {
+        err = check_fingerprints(source, &catalog);
+    }
+    /* The lease of the same host name and directory counts too, because a live original in another container can have
+     * both. */
+    if (err == MESH_OK && cmd_session_is_held(catalog.owner, 0)) {
+        err = cmd_storage_fail(storage, MESH_AGAIN, "the lease has not ended");
+    }
+    if (err == MESH_OK) {
+        err = write_adoption(source, &catalog, false);
+    }
+    cmd_catalog_close(&catalog);
+    return err;
 }

@@ -6,7 +6,13 @@
  *   PROVING                         WRITING       the leaders have shown that the cluster continues the archive
  *   PROVING, STANDBY, WRITING,      FOREIGN       a shard contradicts the archive
  *     LAST_LOG
+ *   PROVING, STANDBY                ADOPTING      likewise, but the shard was restored from the archive's present end
+ *   ADOPTING                        LEAVING       the archive is adopted, which the next attempt finds
+ *   ADOPTING                        STANDBY,      the lease has not ended, the archive has changed, or it has failed
+ *                                   FOREIGN,
+ *                                   UNREADABLE
  *   UNREADABLE, STANDBY, FOREIGN    LEAVING       it is time to retry, the config has changed, or the archiver stops
+ *   ADOPTING                        LEAVING       the config has changed, or the archiver stops
  *   EMPTY                           LEAVING       likewise, but a stop waits for the leaders while it can
  *   PROVING                         LEAVING       the config has changed, or a stop cannot wait for the leaders
  *   WRITING                         LAST_LOG      the archiver stops
@@ -23,6 +29,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "command/archive/adopt.h"
 #include "command/archive/session.h"
 #include "command/node/archive_child.h"
 #include "mesh/base/alloc.h"
@@ -33,6 +40,7 @@
 #define FIRST_FLUSH_MS 1000
 #define CONF_POLL_MS 1000
 #define RETRY_MIN_MS 2000
+#define VERDICT_MS 30000 /* a shipper needs many responses to rule out a deposed leader */
 #define FLUSH_MS 3000
 #define LEAVE_MS 1500
 #define PROBLEM(name) MESH__ARCHIVE_PROBLEM__ARCHIVE_##name
@@ -42,6 +50,7 @@ typedef enum attempt_state {
     EMPTY,      /* the location is empty, which it also is without its volume; waits for the leaders */
     STANDBY,    /* another archiver has the lease */
     FOREIGN,    /* the archive has another history */
+    ADOPTING,   /* waits until all shards have leaders, and have reconciled */
     PROVING,    /* waits for the leaders */
     WRITING,
     LAST_LOG,   /* reads and stores the log up to the moment of the stop */
@@ -60,8 +69,9 @@ typedef struct attempt {
     cmd_session *session;
     bool is_empty; /* the archive had no history when the attempt began */
     mesh_ms flush_at, flushed_at, conf_at;
-    char why[MESH_FILE_PATH]; /* with EMPTY: the error to log if no archive may start */
-    uint64_t renewed_for_ms;  /* the damage for which new bases were requested */
+    char why[MESH_FILE_PATH];              /* with EMPTY: the error to log if no archive may start */
+    uint64_t renewed_for_ms;               /* the damage for which new bases were requested */
+    uint64_t fingerprints[MESH_NODES_MAX]; /* of the archive when the attempt began, by shard (adopt.h) */
 } attempt;
 
 /* ---- logging ---- */
@@ -76,6 +86,10 @@ static void log_problem(attempt *a, Mesh__ArchiveProblem problem, const char *wh
         mesh_log(MESH_ERROR, "archive_failed", "reason=%s next=%s", why, "the archiver tries again");
     } else if (problem == PROBLEM(STANDBY)) {
         mesh_log(MESH_WARN, "archive_standby", "next=%s", "another archiver writes to the archive; this one waits");
+    } else if (problem == PROBLEM(FOREIGN) && a->context->is_superseded) {
+        mesh_log(MESH_ERROR, "archive_foreign", "reason=%s next=%s",
+                 "a restored copy of this cluster has adopted the archive",
+                 "nothing is archived; to keep this cluster, stop the copy and run `parley archive adopt`");
     } else if (problem == PROBLEM(FOREIGN)) {
         mesh_log(MESH_ERROR, "archive_foreign", "reason=%s next=%s",
                  "the archive has the history of another cluster, or of another copy of this one",
@@ -112,6 +126,7 @@ static void log_result(const attempt *a)
         [EMPTY] = "everything, because the archive is empty and a shard has no leader",
         [STANDBY] = "all recent changes, unless the archiver that holds the archive stores them",
         [FOREIGN] = "everything, because the archive has another history",
+        [ADOPTING] = "everything since the restore, because the archive is not adopted yet",
         [PROVING] = "all recent changes, because a shard has no leader",
     };
     if (lacks[a->state] != NULL) {
@@ -179,6 +194,7 @@ static bool exchange(attempt *a)
         const Mesh__TailSource *leader = store_shipper_source(shipper);
         is_uploading |= exchange_lane(s, &s->shards[i], shipper, STORE_SHIPPER_LOG);
         (void)exchange_lane(s, &s->shards[i], shipper, STORE_SHIPPER_BASE);
+        store_shipper_report_superseded(shipper, false);
         store_shipper_report(shipper, problem, cmd_session_files_ms(s));
         store_shipper_report_review(shipper, (uint64_t)mesh_later(review_age_ms, s->review_took_ms));
         if (s->damage_ms != a->renewed_for_ms) {
@@ -244,14 +260,38 @@ static store_shipper_verdict find_verdict(const attempt *a)
     return has_any && (has_all || is_trusted || a->is_empty) ? STORE_SHIPPER_OWN : STORE_SHIPPER_UNDECIDED;
 }
 
+static bool may_adopt(const attempt *a)
+{
+    bool has_match = false;
+    for (size_t i = 0; i < a->source->n_shards; i++) {
+        const Mesh__TailSource *leader = store_shipper_source(a->source->shippers[i]);
+        has_match |= leader != NULL && leader->fingerprint == a->fingerprints[i];
+    }
+    return has_match && (a->state == PROVING || a->state == STANDBY);
+}
+
+static void enter_foreign(attempt *a, mesh_ms now)
+{
+    a->context->is_superseded = false;
+    for (size_t i = 0; i < a->source->n_shards; i++) {
+        a->context->is_superseded |= store_shipper_is_superseded(a->source->shippers[i]);
+    }
+    log_problem(a, PROBLEM(FOREIGN), "");
+    enter(a, FOREIGN, retry_time(a, now));
+}
+
 static void judge(attempt *a, mesh_ms now)
 {
     const store_shipper_verdict verdict = find_verdict(a);
-    if (verdict == STORE_SHIPPER_FOREIGN) {
-        log_problem(a, PROBLEM(FOREIGN), "");
-        enter(a, FOREIGN, retry_time(a, now));
+    if (verdict == STORE_SHIPPER_FOREIGN && may_adopt(a)) {
+        cmd_source_stop_shippers(a->source);
+        cmd_source_start_shippers(a->source, NULL);
+        enter(a, ADOPTING, MESH_NEVER);
+    } else if (verdict == STORE_SHIPPER_FOREIGN) {
+        enter_foreign(a, now);
     } else if (verdict == STORE_SHIPPER_OWN && a->state == STANDBY) {
         log_problem(a, PROBLEM(STANDBY), ""); /* not earlier, because it might have turned out to be foreign */
+        a->until = mesh_earlier(a->until, retry_time(a, now));
     } else if (verdict == STORE_SHIPPER_OWN && a->state == PROVING) {
         log_problem(a, PROBLEM(FINE), "");
         mesh_log(MESH_INFO, "archive_started", "shards=%zu", a->source->n_shards);
@@ -273,6 +313,7 @@ static void open_archive(attempt *a, bool creates)
     const bool is_blank = err == MESH_NOT_FOUND && !creates;
     for (uint32_t shard = 0; shard < s->n_shards && err == MESH_OK; shard++) {
         err = cmd_catalog_find_end(&catalog, shard, &ends[shard]);
+        a->fingerprints[shard] = cmd_adopt_fingerprint(catalog.owner, &ends[shard]);
     }
     cmd_source_start_shippers(s, err == MESH_OK ? ends : NULL);
     if (err == MESH_OK) {
@@ -286,7 +327,7 @@ static void open_archive(attempt *a, bool creates)
         log_problem(a, PROBLEM(UNWRITABLE), cmd_storage_why(storage));
         enter(a, UNREADABLE, retry_time(a, mesh_clock_now().mono));
     } else if (cmd_session_is_held(catalog.owner, a->session->holder)) {
-        enter(a, STANDBY, retry_time(a, mesh_clock_now().mono));
+        enter(a, STANDBY, mesh_clock_now().mono + VERDICT_MS);
     } else {
         enter(a, PROVING, MESH_NEVER);
     }
@@ -305,6 +346,8 @@ static void turn_waiting(attempt *a, mesh_ms now)
     const bool stops = awaits_leaders ? atomic_load(&a->context->is_overdue) : stop != CMD_ATTEMPT_CONTINUE;
     for (size_t i = 0; i < a->source->n_shards; i++) {
         store_shipper_report(a->source->shippers[i], a->context->logged, 0);
+        store_shipper_report_superseded(a->source->shippers[i],
+                                        a->context->logged == PROBLEM(FOREIGN) && a->context->is_superseded);
     }
     if (awaits_leaders && stops) {
         a->next = CMD_ATTEMPT_EXIT;
@@ -331,6 +374,42 @@ static void turn_empty(attempt *a, mesh_ms now)
     } else if (has_all) {
         cmd_source_stop_shippers(a->source);
         open_archive(a, true);
+    } else {
+        turn_waiting(a, now);
+    }
+}
+
+static void adopt(attempt *a)
+{
+    cmd_storage *storage = cmd_storage_new(a->source->conf, &a->context->is_overdue);
+    const mesh_err err = cmd_adopt_after_restore(a->source, storage);
+    const mesh_ms now = mesh_clock_now().mono;
+    if (err == MESH_OK) {
+        log_problem(a, PROBLEM(FINE), "");
+        mesh_log(MESH_INFO, "archive_adopted", "shards=%zu", a->source->n_shards);
+        leave(a, now);
+    } else if (err == MESH_AGAIN) {
+        log_problem(a, PROBLEM(STANDBY), "");
+        enter(a, STANDBY, retry_time(a, now));
+    } else if (err == MESH_CONFLICT) {
+        enter_foreign(a, now);
+    } else {
+        log_problem(a, PROBLEM(UNWRITABLE), cmd_storage_why(storage));
+        enter(a, UNREADABLE, retry_time(a, now));
+    }
+    cmd_storage_destroy(&storage);
+}
+
+/* The new era at the end of a pause would cause a gap. An archiver that is stopping might not complete its bases. */
+static void turn_adopting(attempt *a, mesh_ms now)
+{
+    bool is_ready = a->next == CMD_ATTEMPT_RETRY && stop_of(a) == CMD_ATTEMPT_CONTINUE;
+    for (size_t i = 0; i < a->source->n_shards; i++) {
+        const Mesh__TailSource *leader = store_shipper_source(a->source->shippers[i]);
+        is_ready &= leader != NULL && !leader->is_paused;
+    }
+    if (is_ready) {
+        adopt(a);
     } else {
         turn_waiting(a, now);
     }
@@ -409,6 +488,7 @@ static const struct {
     [EMPTY] = { turn_empty, .ships = true, .idles = true },
     [STANDBY] = { turn_waiting, .judges = true, .ships = true, .idles = true },
     [FOREIGN] = { turn_waiting, .ships = true, .idles = true },
+    [ADOPTING] = { turn_adopting, .ships = true, .idles = true },
     [PROVING] = { turn_waiting, .judges = true, .ships = true, .idles = true },
     [WRITING] = { turn_writing, .judges = true, .ships = true, .idles = true },
     [LAST_LOG] = { turn_last_log, .judges = true, .ships = true },

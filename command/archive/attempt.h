@@ -18,6 +18,7 @@ typedef struct cmd_attempt_context { /* outlasts the attempts; all zeros at firs
 
     bool has_archived; /* with the current config */
     Mesh__ArchiveProblem logged;
+    bool is_superseded; /* if that is ARCHIVE_FOREIGN: see ArchiveReport */
 } cmd_attempt_context;
 
 typedef enum cmd_attempt_next {

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "command/archive/adopt.h"
 #include "command/archive/extract_job.h"
 #include "command/archive/undone.h"
 #include "command/backup/contents.h"
@@ -142,11 +143,39 @@ static bool find_other_shards(cmd_extract_job *j)
             return false;
         }
         for (size_t shard = 0; shard < mesh_min(backup->n_shards, MESH_NODES_MAX); shard++) {
-            j->is_elsewhere[shard] |= backup->shards[shard].present;
+            const store_backup_shard *s = &backup->shards[shard];
+            j->is_elsewhere[shard] |= s->present;
+            j->is_complete[shard] |= s->present && s->era == j->ends[shard].era && s->index >= j->ends[shard].index;
         }
         store_backup_destroy(&backup);
     }
     return true;
+}
+
+/* This precedes the plan, so that the restore has at least what the fingerprints describe. */
+static bool find_ends(cmd_extract_job *j)
+{
+    if (!j->e->may_adopt || j->e->at_ms != 0 || j->catalog.owner_damage != NULL) {
+        return true;
+    }
+    for (uint32_t shard = 0; shard < cmd_catalog_shards(&j->catalog); shard++) {
+        if (cmd_catalog_find_end(&j->catalog, shard, &j->ends[shard]) != MESH_OK) {
+            cmd_args_fail("restore failed: %s", cmd_storage_why(j->catalog.storage));
+            return false;
+        }
+        j->e->fingerprints[shard] = cmd_adopt_fingerprint(j->catalog.owner, &j->ends[shard]);
+    }
+    return true;
+}
+
+/* An adoption lets the archive's later history expire, so there must be none. A slot move can cause an earlier cut. */
+static bool has_reached_ends(const cmd_extract_job *j)
+{
+    bool has_all = j->cut_ms == 0;
+    for (size_t i = 0; i < j->n_shards; i++) {
+        has_all &= j->ends[i].index != 0 && (!j->is_elsewhere[i] || j->is_complete[i]);
+    }
+    return has_all;
 }
 
 static bool begin(cmd_extract_job *j, cmd_storage *storage)
@@ -163,7 +192,8 @@ static bool begin(cmd_extract_job *j, cmd_storage *storage)
         fprintf(stderr, "parley: warning: %s, so the loss of the newest objects would go unnoticed\n",
                 j->catalog.owner_damage);
     }
-    return find_other_shards(j) && (mesh_file_make_dirs(j->e->dir) == MESH_OK || cmd_extract_files_fail(j->e->dir));
+    return find_ends(j) && find_other_shards(j) &&
+           (mesh_file_make_dirs(j->e->dir) == MESH_OK || cmd_extract_files_fail(j->e->dir));
 }
 
 bool cmd_extract_run(cmd_extract *e)
@@ -185,6 +215,7 @@ bool cmd_extract_run(cmd_extract *e)
     }
     const bool ok = state == DONE && cmd_extract_files_mirrors(&j) && cmd_extract_files_undone(&j) && save_manifest(&j);
     e->report.has_list = e->at_ms != 0 || e->report.n_undone > 0;
+    e->report.adopts = ok && has_reached_ends(&j);
     cmd_extract_plan_forget(&j);
     cmd_catalog_close(&j.catalog);
     cmd_storage_destroy(&storage);

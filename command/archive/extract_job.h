@@ -11,7 +11,9 @@
 typedef struct cmd_extract_job {
     cmd_extract *e;
     cmd_catalog catalog;
-    bool is_elsewhere[MESH_NODES_MAX]; /* another backup has the shard */
+    bool is_elsewhere[MESH_NODES_MAX];        /* another backup has the shard */
+    bool is_complete[MESH_NODES_MAX];         /* that backup has all that the archive has of it */
+    store_shipper_state ends[MESH_NODES_MAX]; /* by shard; all zeros if the cluster may not adopt the archive */
     mesh_ms printed_at;
     /* The plan. */
     uint64_t cut_ms;

@@ -12,6 +12,7 @@ typedef struct cmd_extract_report { /* plain data, so that it can be saved */
     bool has_list;         /* there is a list of undone removals */
     bool has_later_gap;    /* the list ends there */
     bool has_later_damage; /* likewise */
+    bool adopts;           /* the restored cluster may adopt the archive by itself */
 } cmd_extract_report;
 
 typedef struct cmd_extract {
@@ -24,9 +25,11 @@ typedef struct cmd_extract {
     const char *data;           /* receives the list of undone removals */
     const char *const *backups; /* the shards of these backups are left out */
     size_t n_backups;
+    bool may_adopt;
     /* The result. */
     bool has_begun; /* `dir` has work that is worth keeping after a failure */
     cmd_extract_report report;
+    uint64_t fingerprints[MESH_NODES_MAX]; /* by shard, if report.adopts is set (command/archive/adopt.h) */
 } cmd_extract;
 
 #endif

@@ -35,7 +35,11 @@ void cmd_next_steps_adopt(cmd_next_steps *steps, const mesh_conf *conf)
     }
     char *path = mesh_strdup(conf != NULL ? mesh_conf_path(conf) : "DIR/cluster.conf");
     char *data = cmd_paths_quote(dirname(path));
-    if (conf == NULL || mesh_conf_has_archive(conf)) {
+    if (steps->adopts && conf != NULL && mesh_conf_has_archive(conf)) {
+        cmd_next_steps_add(steps, "The cluster adopts the archive by itself, within 3 minutes of its start. For a "
+                                  "drill, restore with --trial or --no-adopt instead.");
+        fprintf(steps->out, "     If the archive changes before that, run: parley archive adopt --data %s\n", data);
+    } else if (conf == NULL || mesh_conf_has_archive(conf)) {
         cmd_next_steps_add(steps, "%s archives nothing until you run: parley archive adopt --data %s",
                            conf != NULL ? "The cluster" : "If the cluster has an archive, it", data);
         if (steps->is_bootstrap) {
@@ -47,6 +51,10 @@ void cmd_next_steps_adopt(cmd_next_steps *steps, const mesh_conf *conf)
                            "If no other copy of the cluster is in use, let it delete unused files and segments: "
                            "parley cold adopt --data %s",
                            data);
+        if (steps->is_bootstrap) {
+            fputs("     If it refuses, add --force. The lost shard's files and segments are then deleted.\n",
+                  steps->out);
+        }
     }
     cmd_next_steps_add(steps, "Check the result: parley doctor --data %s", data);
     free(data);

@@ -9,6 +9,7 @@
 typedef struct cmd_next_steps {
     FILE *out;
     bool is_bootstrap; /* a shard starts again without its data */
+    bool adopts;       /* the archiver may adopt the archive by itself */
     unsigned n;        /* printed so far */
 } cmd_next_steps;
 

@@ -63,6 +63,7 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
         n->outdated = cmd_metrics_sum(text, "parley_store_outdated", NULL) != 0;
         n->halted = cmd_metrics_sum(text, "parley_store_halted", NULL) != 0;
         n->replaced = cmd_metrics_sum(text, "parley_store_replaced", NULL) != 0;
+        n->has_lost_archive = cmd_metrics_sum(text, "parley_store_archive_superseded", NULL) != 0;
         n->is_paused = cmd_metrics_sum(text, "parley_store_paused", NULL) != 0;
         n->awaited_shard = (uint32_t)cmd_metrics_sum(text, "parley_store_awaited_shard", NULL);
         n->reconcile_phase = cmd_metrics_sum(text, "parley_store_reconcile_phase", NULL);
@@ -304,6 +305,12 @@ static void check_store(cmd_view *view, const cmd_node_view *n)
         add_problem(view, true,
                     "shard %u was recovered, and refuses writes to its chats until shard %u has reconciled (%s)",
                     n->node->shard, n->awaited_shard, progress);
+    }
+    if (n->has_lost_archive && n->leader) {
+        add_problem(view, true,
+                    "shard %u is not archived, because a restored copy has adopted the archive; to keep this cluster, "
+                    "stop the copy and run `parley archive adopt`",
+                    n->node->shard);
     }
     if (n->replaced) {
         add_problem(view, true,

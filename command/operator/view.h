@@ -43,18 +43,19 @@ typedef struct cmd_node_view {
     uint64_t waiting_logins, login_wait_s;
     /* stores only */
     bool leader, open, space_low;
-    bool outdated;                               /* serves nothing, because its history has been replaced */
-    bool halted;                                 /* cannot apply a log entry (store/core/bad_rows.h) */
-    bool is_paused;                              /* leads a recovered shard that refuses writes to its chats */
-    uint32_t awaited_shard;                      /* with is_paused */
-    uint64_t reconcile_phase, reconcile_percent; /* of a leader: a Mesh__ReconcilePhase, and the progress in it */
-    bool replaced;       /* a later copy of the cluster has adopted the cold store or the file store */
-    uint64_t generation; /* of its data; 0 if it has none */
-    unsigned voters;     /* in its own Raft configuration */
-    bool votes;          /* it is one of these voters, and has current data */
-    bool copies;         /* it is receiving a snapshot */
-    bool lags;           /* it applies entries later than another replica, and is therefore unfit to lead */
+    bool outdated;          /* serves nothing, because its history has been replaced */
+    bool halted;            /* cannot apply a log entry (store/core/bad_rows.h) */
+    bool is_paused;         /* leads a recovered shard that refuses writes to its chats */
+    uint32_t awaited_shard; /* with is_paused */
+    bool replaced;          /* a later copy of the cluster has adopted the cold store or the file store */
+    bool has_lost_archive;  /* likewise, the archive */
+    uint64_t generation;    /* of its data; 0 if it has none */
+    unsigned voters;        /* in its own Raft configuration */
+    bool votes;             /* it is one of these voters, and has current data */
+    bool copies;            /* it is receiving a snapshot */
+    bool lags;              /* it applies entries later than another replica, and is therefore unfit to lead */
     uint64_t apply_lag_s;
+    uint64_t reconcile_phase, reconcile_percent; /* of a leader: a Mesh__ReconcilePhase, and the progress in it */
     unsigned failed_elections;
     cmd_member_role role;
     uint64_t term, last, commit;

@@ -127,6 +127,7 @@ int cmd_restore_run(int argc, char **argv)
 {
     const char *data = NULL, *conf_path = NULL, *keys = NULL, *keep_keys = NULL, *new_keys = NULL, *cluster = NULL;
     const char *trial = NULL, *newest = NULL, *at = NULL, *jobs = NULL, *earlier = NULL, *words[MESH_NODES_MAX];
+    const char *no_adopt = NULL;
     cmd_location location = { 0 };
     const cmd_option options[] = {
         { "data", "DIR", "data directory of the new cluster (required)", &data },
@@ -144,6 +145,7 @@ int cmd_restore_run(int argc, char **argv)
           &newest },
         CMD_LOCATION_OPTIONS(location),
         { "at", "TIME", "with --archive: the time to restore, such as '2030-01-31 14:04' (default: the latest)", &at },
+        { "no-adopt", NULL, "with --archive: archive nothing until `parley archive adopt`, as after --at", &no_adopt },
         { "earlier-settings", NULL, "use the settings of the restored time, such as store.keep_days, not the newest",
           &earlier },
         { "jobs", "N", "with --archive: rebuild at most N shards at once (default: as CPUs and memory allow)", &jobs },
@@ -153,6 +155,7 @@ int cmd_restore_run(int argc, char **argv)
         "parley restore BACKUP... --data DIR | --archive DIR|URL --key FILE [--at TIME] --data DIR",
         "Restores the data, config, secrets and uploaded files of a backup, or of one partial backup per shard.\n"
         "With --archive, restores an archive (`parley archive`) instead, or the shards that the backups lack.\n"
+        "A cluster that is restored from the archive's newest state adopts the archive by itself.\n"
         "The stores must be empty. If DIR has a config, its nodes are used, and it must have as many shards as the\n"
         "backup. Otherwise a backup of one shard is set up for `parley serve`, and a larger one keeps its nodes.\n"
         "Lost node keys are generated. The first store of each shard receives the data, and the other stores copy\n"
@@ -180,6 +183,7 @@ int cmd_restore_run(int argc, char **argv)
     if (!cmd_extract_parse(&extract, &location, at, jobs)) {
         return CMD_EXIT_USAGE;
     }
+    extract.may_adopt = no_adopt == NULL && trial == NULL;
     mesh_log_setup("restore", MESH_ERROR);
     cmd_restore_job r = { .name = location.archive != NULL ? location.archive : words[0],
                           .archive = location.archive,

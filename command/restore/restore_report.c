@@ -73,7 +73,7 @@ static void print_counts(const cmd_restore_job *r, const store_restore_counts *c
 
 static void print_steps(const cmd_restore_job *r, const mesh_conf *conf)
 {
-    cmd_next_steps steps = { .out = stdout };
+    cmd_next_steps steps = { .out = stdout, .adopts = r->mark.state.extracted.adopts };
     char *data = cmd_paths_quote(r->data);
     if (r->mark.state.is_tenant_table_full) {
         cmd_next_steps_add(&steps,

@@ -46,6 +46,9 @@ bool cmd_restore_write_finish(cmd_restore_job *r, const mesh_conf *conf, bool wa
 static bool write_databases(cmd_restore_job *r, const mesh_conf *conf, store_restore_suspension *suspension)
 {
     char why[WHY_SIZE] = "";
+    for (size_t i = 0; r->extract.report.adopts && i < r->backup->n_shards; i++) {
+        r->backup->shards[i].fingerprint = r->extract.fingerprints[i];
+    }
     cmd_account_enter(mesh_conf_str(conf, "store.path"));
     const mesh_err err = store_restore_write(conf, r->backup, suspension, &r->mark.state.counts, why, sizeof why);
     cmd_account_leave();

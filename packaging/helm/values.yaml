@@ -126,6 +126,7 @@ restore:
   # A directory in backup.existingClaim, or `archive`. While it is set, the release runs only the restore job.
   from: ""
   at: "" # for the archive: the time to restore, such as 2026-12-29T14:04Z. Empty selects the latest.
+  adopt: true # after a restore of the latest time, the release continues the archive by itself
 
 metrics:
   annotations: true # prometheus.io/scrape on every pod

@@ -45,7 +45,7 @@ typedef enum reading {
 struct store_shipper {
     store_shipper_conf conf;
     mesh_rand rand;
-    bool is_passive, is_unproven;
+    bool is_passive, is_unproven, is_superseded;
     store_shipper_verdict verdict;
     reading reading;
     store_shipper_state read, stored; /* including what is only in memory, and without it */
@@ -62,6 +62,7 @@ struct store_shipper {
     uint64_t corr;           /* of the pending request for entries; 0 if there is none */
     mesh_ms ask_at, report_at;
     uint64_t review_ms;
+    bool reports_superseded;
     bool must_verify;         /* the next response must repeat the last entry, because it may come from another log */
     bool is_behind;           /* the last response did not reach the end of the log */
     unsigned short_responses; /* see SHORT_RESPONSES_MAX */
@@ -343,6 +344,7 @@ static void on_response(store_shipper *s, size_t store, const Mesh__Msg *msg, me
     if (!leads || is_short(s, body->source)) {
         if (leads && (s->n_stores == 1 || ++s->short_responses >= SHORT_RESPONSES_MAX)) {
             refuse(s, "the archive has later entries than the shard");
+            s->is_superseded = body->source->era != s->read.era;
         }
         s->leader = (store + 1) % s->n_stores;
         s->must_verify = true;
@@ -558,6 +560,7 @@ static void ask(const store_shipper *s, size_t store, uint64_t after, uint64_t c
     report.archived_ms = archived_ms(s);
     report.gap_ms = s->read.gap_ms;
     report.review_ms = s->review_ms;
+    report.is_superseded = s->reports_superseded;
     body.after = after;
     body.archive = &report;
     MESH_MSG(msg, TAIL_ASK, tail_ask, &body);
@@ -607,6 +610,11 @@ void store_shipper_report_review(store_shipper *s, uint64_t duration_ms)
     s->review_ms = duration_ms;
 }
 
+void store_shipper_report_superseded(store_shipper *s, bool is_superseded)
+{
+    s->reports_superseded = is_superseded;
+}
+
 void store_shipper_renew_base(store_shipper *s, uint64_t before_ms)
 {
     /* By the leader's clock, the new base could still be older than a time from another host. */
@@ -628,6 +636,11 @@ store_shipper_verdict store_shipper_judge(const store_shipper *s)
 bool store_shipper_is_unproven(const store_shipper *s)
 {
     return s->is_unproven;
+}
+
+bool store_shipper_is_superseded(const store_shipper *s)
+{
+    return s->is_superseded;
 }
 
 const store_shipper_state *store_shipper_archived(const store_shipper *s)

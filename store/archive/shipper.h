@@ -66,8 +66,9 @@ bool store_shipper_has_base(const store_shipper *shipper); /* from which the log
 /* Sets what the stores are told. The reported time is at most `through_max_ms`. With ARCHIVE_FINE, the shipper reports
  * its own problem, if it has one. */
 void store_shipper_report(store_shipper *shipper, Mesh__ArchiveProblem problem, uint64_t through_max_ms);
-void store_shipper_report_review(store_shipper *shipper, uint64_t duration_ms); /* see ArchiveReport.review_ms */
-void store_shipper_renew_base(store_shipper *shipper, uint64_t before_ms);      /* replaces a base older than this */
+void store_shipper_report_review(store_shipper *shipper, uint64_t duration_ms);   /* see ArchiveReport.review_ms */
+void store_shipper_report_superseded(store_shipper *shipper, bool is_superseded); /* see ArchiveReport */
+void store_shipper_renew_base(store_shipper *shipper, uint64_t before_ms);        /* replaces a base older than this */
 
 /* For a shipper without a state whose leader has responded: returns the marker of a run that starts the leader's
  * history, and supersedes the run `newest`. */
@@ -76,6 +77,8 @@ store_archive_object *store_shipper_adopt(store_shipper *shipper, uint64_t newes
 store_shipper_verdict store_shipper_judge(const store_shipper *shipper);
 /* Returns true if the shard no longer had the last archived entry, so that it could also be a diverged clone. */
 bool store_shipper_is_unproven(const store_shipper *shipper);
+/* Returns true if the shard is foreign because the archive continues with a later generation of it. */
+bool store_shipper_is_superseded(const store_shipper *shipper);
 const store_shipper_state *store_shipper_archived(const store_shipper *shipper); /* counts only stored objects */
 const Mesh__TailSource *store_shipper_source(const store_shipper *shipper); /* the leader's last; NULL before that */
 

@@ -5,6 +5,7 @@
 
 #include "mesh/base/num.h"
 #include "store/apply/archive_mark.h"
+#include "store/apply/reconcile/reconciliation.h"
 #include "store/core/core_state.h"
 #include "store/core/row_check.h"
 
@@ -42,6 +43,7 @@ static void take_report(store_core *core, const Mesh__ArchiveReport *report)
     a->reported = true;
     a->reported_at = core->now.mono;
     a->problem = report->problem;
+    a->is_superseded = report->is_superseded;
     a->review_ms = (mesh_ms)mesh_min(report->review_ms, INT64_MAX);
 }
 
@@ -53,7 +55,9 @@ static void update_mark(store_core *core)
         return;
     }
     a->has_mark = store_archive_mark_exists(core->kv);
-    if (!a->has_mark && a->hold != 0 && core->now.mono >= a->mark_at && !store_core_is_halted(core)) {
+    if (a->has_mark) {
+        a->fingerprint = store_archive_mark_fingerprint(core->kv, core->arena);
+    } else if (a->hold != 0 && core->now.mono >= a->mark_at && !store_core_is_halted(core)) {
         Mesh__ArchiveMark mark = MESH__ARCHIVE_MARK__INIT;
         MESH_MSG(msg, ARCHIVE_MARK, archive_mark, &mark);
         store_leader_log(core, &msg);
@@ -81,6 +85,8 @@ void store_archiving_serve(store_core *core, mesh_peer from, const Mesh__Msg *ms
         source.now_ms = (uint64_t)core->now.wall;
         update_mark(core);
         source.was_archived = core->archiving.has_mark;
+        source.fingerprint = core->archiving.fingerprint;
+        source.is_paused = store_reconciliation_is_paused(core->fsm);
         store_cold_describe(core->cold, &source);
         body.source = &source;
     }
@@ -130,4 +136,7 @@ void store_archiving_print(const store_core *core, mesh_buf *out)
                 "3 a file is not readable, 4 the archive is damaged, 5 another archiver holds it, "
                 "6 it has another history, 7 its location is empty.",
                 (uint64_t)a->problem);
+    print_gauge(core, out, "parley_store_archive_superseded",
+                "1 while the archiver reports that a restored copy of this cluster has adopted the archive.",
+                a->is_superseded && is_running(core));
 }

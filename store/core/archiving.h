@@ -19,8 +19,10 @@ typedef struct store_archiving_state {
     uint64_t hold, archived_ms, gap_ms;
     mesh_ms review_ms;
     Mesh__ArchiveProblem problem;
-    bool has_mark;   /* caches the row once it exists */
-    mesh_ms mark_at; /* the earliest time to log the mark again */
+    bool is_superseded;
+    bool has_mark;        /* caches the row once it exists */
+    uint64_t fingerprint; /* from that row */
+    mesh_ms mark_at;      /* the earliest time to log the mark again */
 } store_archiving_state;
 
 void store_archiving_serve(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* an operator's TailAsk */

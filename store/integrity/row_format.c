@@ -90,7 +90,7 @@ static row_type shard_type(mesh_slice key)
     case '\0':
         return &store__shard_row__descriptor;
     case 'a':
-        return &mesh__archive_mark__descriptor;
+        return &store__archive_mark_row__descriptor;
     case 'b':
         return &store__backup_row__descriptor;
     case 'c':

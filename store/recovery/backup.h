@@ -34,6 +34,7 @@ typedef struct store_backup_shard {
     /* This process has just built and read the database, and will delete it. It is not verified again, and a restored
      * store takes over its files. Not in the manifest. */
     bool is_scratch;
+    uint64_t fingerprint; /* for the restored shard's ArchiveMarkRow; not in the manifest */
     const char *dir; /* directory of the backup that has this shard; borrowed from the caller of store_backup_load */
     uint64_t index;  /* the applied index of its rows */
     uint64_t era;    /* the shard's history ID (era) at the time of the backup */

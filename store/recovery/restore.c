@@ -18,6 +18,7 @@
 #include "mesh/base/alloc.h"
 #include "mesh/base/num.h"
 #include "mesh/version.h"
+#include "store/apply/archive_mark.h"
 #include "store/consensus/consensus.h"
 #include "store/generation_file.h"
 #include "store/kv/files/kv_files.h"
@@ -220,6 +221,18 @@ static mesh_err link_files(restore *r, size_t i, const store_backup_shard *sourc
     return store_kv_files_clone(store_backup_path(from, source->dir, i), to);
 }
 
+/* Also replaces the fingerprint of an earlier restore, which the backup may have. */
+static void put_archive_mark(restore *r, restore_shard *shard, uint64_t fingerprint)
+{
+    if (fingerprint != store_archive_mark_fingerprint(shard->kv, r->arena)) {
+        Store__ArchiveMarkRow row = STORE__ARCHIVE_MARK_ROW__INIT;
+        store_key key;
+        row.fingerprint = fingerprint;
+        store_key_archive_mark(&key);
+        restore_put_row(shard, &key, &row);
+    }
+}
+
 static mesh_err fill(restore *r, size_t i, const store_backup_shard *source)
 {
     char path[STORE_BACKUP_PATH];
@@ -227,6 +240,7 @@ static mesh_err fill(restore *r, size_t i, const store_backup_shard *source)
     const store_kv_options options = store_budget_options(store_budget_share(1), wanted);
     store_kv_incoming *in = NULL;
     (void)data_dir_of(r, restore_first_store(r->conf, i), path);
+    put_archive_mark(r, &r->shards[i], source->fingerprint);
     mesh_err err = note_hooks(r, r->shards[i].kv);
     if (err == MESH_OK) {
         err = store_kv_incoming_discard(path); /* of an interrupted restore */

@@ -51,7 +51,7 @@ test('the archive and its key restore a lost disk, with files, old messages and 
   const { copy, code, text } = await site.restore(t);
   assert.equal(code, 0, text);
   assert.match(text, /^restored to \d{4}-.*Z$/m);
-  assert.match(text, /parley archive adopt/);
+  assert.match(text, /adopts the archive by itself/);
   assert.doesNotMatch(text, /warning|undone/);
   await copy.start();
   assert.equal((await copy.call(token, 'chats', {})).status, 200);
@@ -61,7 +61,7 @@ test('the archive and its key restore a lost disk, with files, old messages and 
   await command(copy, 'media', 'check');
 });
 
-test('a restored cluster writes to the archive only after `adopt`, and both histories stay restorable', async (t) => {
+test('after `--at`, a cluster writes to the archive only after `adopt`, and both histories stay restorable', async (t) => {
   const site = await Site.archiving(t);
   const first = await site.say('first');
   const second = await site.say('only in the original');

@@ -286,7 +286,6 @@ test('a restore from a bucket', async (t) => {
     Object.assign(copy, { where: [...replica.where, '--s3-prefix', 'copy'], key: site.key });
     await command(copy, 'restore', ...copy.where, '--key', site.key);
     await copy.start();
-    await command(copy, 'archive', 'adopt');
     await copy.archived();
     await copy.kill('SIGTERM');
   });

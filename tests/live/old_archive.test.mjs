@@ -74,7 +74,7 @@ for (const [commit, level] of ARCHIVES) {
     assert.equal(code, 0, text);
     copy.settings.BACKUP_DIR = site.dir;
     await assertRestored(copy, set, level);
-    await command(copy, 'archive', 'adopt');
+    await copy.logged('event=archive_adopted');
     await copy.say('adopted');
     await assertArchived(t, copy, [...TEXTS, 'adopted']);
   });

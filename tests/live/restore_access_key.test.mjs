@@ -90,7 +90,6 @@ test('a restore checks the access keys of its buckets', async (t) => {
     assert.doesNotMatch(text, /warning.*access key/);
     assert.equal(statSync(keyFileOf(copy, 'backup')).mode & 0o777, 0o600);
     await copy.start();
-    await command(copy, 'archive', 'adopt');
     await copy.archived();
   });
 });

@@ -30,8 +30,10 @@ static const struct {
     [PROBLEM(
         FOREIGN)] = { CMD_PROBLEM,
                       "Nothing is archived, because the archive has the history of another cluster, or of this "
-                      "one before a recovery. If this cluster was restored or salvaged, run `parley archive adopt`. "
-                      "If it has started empty by mistake, restore it from the archive. Otherwise configure "
+                      "one before or after a recovery. If this cluster was restored or salvaged, run `parley archive "
+                      "adopt`. "
+                      "Do the same to take the archive back from a restored copy, after stopping that. "
+                      "If this cluster has started empty by mistake, restore it from the archive. Otherwise configure "
                       "another archive." },
     [PROBLEM(EMPTY)] = { CMD_PROBLEM,
                          "Nothing is archived, because the archive's directory or bucket is empty, although this "
@@ -99,6 +101,11 @@ bool cmd_check_archive_is_current(const cmd_diagnosis *d)
 {
     const archive_state a = read_state(d);
     return a.complete && a.archived != 0 && !a.behind;
+}
+
+bool cmd_check_archive_is_expected(const cmd_diagnosis *d)
+{
+    return read_state(d).expected;
 }
 
 /* Reports the causes of a lag, and returns true if there is one. */

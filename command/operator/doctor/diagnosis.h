@@ -69,7 +69,8 @@ void cmd_check_media(cmd_diagnosis *d);
 /* check_archive.c */
 void cmd_check_archive(cmd_diagnosis *d);
 void cmd_check_restore(cmd_diagnosis *d);
-bool cmd_check_archive_is_current(const cmd_diagnosis *d); /* every shard is archived, within the permitted lag */
+bool cmd_check_archive_is_current(const cmd_diagnosis *d);  /* every shard is archived, within the permitted lag */
+bool cmd_check_archive_is_expected(const cmd_diagnosis *d); /* an archive is set up */
 /* check_bucket.c */
 void cmd_check_bucket(cmd_diagnosis *d);
 /* check_data.c */

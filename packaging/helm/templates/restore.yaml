@@ -52,6 +52,9 @@ spec:
                 [ -z "$(setting s3_url)" ] || [ -z "$(setting $name)" ] ||
                   set -- "$@" "--$(echo $name | tr _ -)" "$(setting $name)"
               done
+              {{- if not (dig "adopt" true .Values.restore) }}
+              set -- "$@" --no-adopt
+              {{- end }}
               parley restore "$@" ${AT:+--at "$AT"} --data /data --keep-keys
               [ ! -e /data/undone.jsonl ] || cat /data/undone.jsonl
               {{- else }}

@@ -148,7 +148,7 @@ test('one shard is restored', async (t) => {
   ];
   const values = () => ({ '/mnt/archive': dir });
   assertNamesSteps(await follow('Restore one shard', cwd, values, () => steps.shift()()));
-  await sendToAll('afterwards');
+  await sendToAll('afterwards'); // waits for the archive, which the cluster adopts by itself
   for (const chat of chats) {
     assert.deepEqual(
       (await ann.history(chat)).flatMap(({ body }) => body || []),

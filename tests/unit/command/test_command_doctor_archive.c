@@ -10,7 +10,7 @@
 
 typedef struct leader {
     bool old, off, stopped, just_started;
-    unsigned archived, lag, gap, problem, max_age;
+    unsigned archived, lag, gap, problem, max_age, founded, backed_up;
 } leader;
 
 static const leader current = { .archived = NOW - 5, .lag = 5 };
@@ -19,8 +19,9 @@ static void print_metrics(leader l, mesh_buf *out)
 {
     mesh_buf_printf(out,
                     "parley_store_leader{} 1\nparley_store_open{} 1\nparley_uptime_seconds{} %d\n"
-                    "parley_store_backup_timestamp_seconds{} 0\nparley_store_backup_max_age_seconds{} %u\n",
-                    l.just_started ? 29 : 30, l.max_age);
+                    "parley_store_backup_timestamp_seconds{} %u\nparley_store_backup_max_age_seconds{} %u\n"
+                    "parley_store_founded_timestamp_seconds{} %u\n",
+                    l.just_started ? 29 : 30, l.backed_up, l.max_age, l.founded);
     if (!l.old) {
         mesh_buf_printf(out,
                         "parley_store_archive_expected{} %d\nparley_store_archive_running{} %d\n"
@@ -137,4 +138,19 @@ TEST(current_archive_counts_as_a_backup)
     assert_null(strstr(diagnose(current), "no complete backup"));
     expect(diagnose((leader){ .archived = NOW - 200, .lag = 200 }), "no complete backup");
     expect(diagnose_with(strict, strict, NULL, NULL), "warning  backup       The archive is current, but");
+}
+
+TEST(week_without_a_backup_or_an_archive_is_a_warning)
+{
+    const unsigned week_ago = NOW - 7 * 24 * 3600;
+    const char *warning = "warning  backup       This server has no archive, and no backup from the last 7 days";
+    const leader young = { .off = true, .founded = week_ago }, never = { .off = true, .founded = week_ago - 1 };
+    const leader recent = { .off = true, .founded = 1, .backed_up = week_ago };
+    const leader stale = { .off = true, .founded = 1, .backed_up = week_ago - 1 };
+    const leader archived = { .founded = 1, .archived = NOW };
+    expect(diagnose_with(young, never, NULL, NULL), warning);
+    expect(diagnose_with(young, stale, NULL, NULL), warning);
+    assert_null(strstr(diagnose_with(young, recent, NULL, NULL), warning));
+    assert_null(strstr(diagnose_with(archived, archived, NULL, NULL), warning));
+    assert_null(strstr(diagnose_with(never, never, "cluster.trial", "1"), warning));
 }
