@@ -40,6 +40,7 @@ test('a restored server adopts the archive, and the returning original takes it 
   const { copy, text } = await site.restore(t);
   assert.match(text, ADOPTS);
   await copy.start();
+  await copy.archived();
   const inCopy = await copy.say('only in the copy');
   await copy.archived();
   assert.match(copy.log, /event=archive_adopted/);
@@ -53,7 +54,6 @@ test('a restored server adopts the archive, and the returning original takes it 
   await site.says(['cluster', 'status'], 1, /a restored copy has adopted the archive/);
   await site.says(['doctor'], 1, /^problem +archive .*take the archive back/m);
   await site.says(['archive', 'adopt'], 1, /another archiver has written/);
-  await copy.archived(); // so that `--at` reaches the copy's message
   await copy.kill('SIGTERM');
   await command(site, 'archive', 'adopt');
   await site.archived();

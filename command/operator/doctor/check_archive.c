@@ -30,11 +30,9 @@ static const struct {
     [PROBLEM(
         FOREIGN)] = { CMD_PROBLEM,
                       "Nothing is archived, because the archive has the history of another cluster, or of this "
-                      "one before or after a recovery. If this cluster was restored or salvaged, run `parley archive "
-                      "adopt`. "
-                      "Do the same to take the archive back from a restored copy, after stopping that. "
-                      "If this cluster has started empty by mistake, restore it from the archive. Otherwise configure "
-                      "another archive." },
+                      "one before or after a recovery. If this cluster was restored or salvaged, or should take the "
+                      "archive back from a stopped copy, run `parley archive adopt`. If it has started empty by "
+                      "mistake, restore it from the archive. Otherwise configure another archive." },
     [PROBLEM(EMPTY)] = { CMD_PROBLEM,
                          "Nothing is archived, because the archive's directory or bucket is empty, although this "
                          "cluster has had an archive. Mount its volume, or correct the location. To start a new "
