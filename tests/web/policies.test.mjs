@@ -1,6 +1,7 @@
 // The app offers no action that the tenant's policies forbid.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { canSetRetention } from '../../web/app/retention.js';
 import { allows, allowsReaction } from '../../web/client/view/policies.js';
 import {
   base,
@@ -29,6 +30,19 @@ test('absent and unknown policies hide nothing, and every kind of emoji is a rea
   for (const emoji of ['❤️', '👍🏽', '🇩🇪', '1️⃣', '👩‍👩‍👧'])
     assert.ok(allowsReaction({ reactions: 'emoji' }, emoji), emoji);
   for (const text of ['1', 'ok', '👍👍']) assert.ok(!allowsReaction({ reactions: 'emoji' }, text), text);
+});
+
+test('a retention period is offered only if the user may shorten it, or if there is one to lengthen', () => {
+  const offers = (disappearingMessages, chat) =>
+    canSetRetention({ me: 'ann', allows: (policy) => allows({ disappearingMessages }, policy) }, chat);
+  const group = { kind: 'group', role: 'owner', rules: {} };
+  const direct = { kind: 'direct', role: 'member', peer: 'bob', rules: {} };
+  const notes = { ...direct, peer: 'ann' };
+  for (const chat of [group, direct, notes]) {
+    assert.equal(offers('on', chat), chat !== direct);
+    assert.ok(!offers('off', chat));
+    assert.ok(offers('off', { ...chat, rules: { keepDays: 7 } }));
+  }
 });
 
 test('forbidden actions are hidden, also after a reload during an outage', async () => {

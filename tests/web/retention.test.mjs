@@ -1,9 +1,9 @@
 // The message retention setting of a chat: who can change it, and how the other members see it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseForChat, login, openChat, pick, startChat } from './lib.mjs';
+import { call, caller, chooseForChat, login, openChat, pick, startChat, token } from './lib.mjs';
 
-test('the retention period is set by the owner in a group, and by either user in a direct chat', async () => {
+test('the retention period is set by the owner in a group, and only lengthened in a direct chat', async () => {
   const people = await Promise.all([login('ann', 'Ann'), login('bob', 'Bob')]);
   const [ann, bob] = people.map(({ page }) => page);
   await startChat(ann, 'bob cat');
@@ -22,10 +22,25 @@ test('the retention period is set by the owner in a group, and by either user in
   await ann.locator('#keep', { hasText: 'Server default' }).waitFor();
   await bob.locator('#panel', { hasText: 'Server default' }).waitFor();
 
+  const { chat } = await caller('bob', 'Bob')('send', { to: 'ann', body: 'Hi' });
   await startChat(bob, 'ann');
+  await bob.locator('.bubble', { hasText: 'Hi' }).waitFor();
+  const items = bob.locator('#popup [role^=menuitem]');
+  await bob.click('#chat-menu');
+  await items.filter({ hasText: 'Disappearing messages…' }).waitFor();
+  assert.equal(await items.filter({ hasText: 'Message history…' }).count(), 0);
+  await bob.keyboard.press('Escape');
+
+  await call(token('ann', 'Ann', { app: true }), 'chat.rules', { chat, keep_days: 30, client_msg_id: 'backend' });
+  await bob.locator('.event', { hasText: 'messages are kept for 30 days' }).waitFor();
   await chooseForChat(bob, 'Message history…');
-  await pick(bob, 'Keep for 7 days');
-  await bob.locator('.event', { hasText: 'messages are kept for 7 days' }).waitFor();
+  await items.filter({ hasText: 'Keep for 90 days' }).waitFor();
+  assert.deepEqual(
+    (await items.allInnerTexts()).map((label) => label.trim()),
+    ['Server default', 'Keep for 30 days', 'Keep for 90 days', 'Keep for 365 days'],
+  );
+  await pick(bob, 'Keep for 90 days');
+  await bob.locator('.event', { hasText: 'messages are kept for 90 days' }).waitFor();
   assert.deepEqual(
     people.flatMap((one) => one.page.problems),
     [],

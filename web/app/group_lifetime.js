@@ -2,7 +2,7 @@
 import { canSetTimer, labelOf } from './disappearing.js';
 import { html, nothing } from './lit.js';
 import { daysOf, openRetentionMenu, openTimerMenu } from './lifetime_menus.js';
-import { canSetRetention } from './retention.js';
+import { canSetRetention, canShortenRetention } from './retention.js';
 import { t } from '../client/view/texts.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
@@ -14,14 +14,15 @@ import { t } from '../client/view/texts.js';
  * @param {Chat} chat
  */
 export function retentionSection(model, chat) {
+  const canSet = canSetRetention(model, chat);
   const words = t.keptFor(daysOf(model, chat));
   const open = (/** @type {Event} */ e) => openRetentionMenu(model, chat, /** @type {Element} */ (e.currentTarget));
   return html`<section aria-labelledby="keep-title"><h3 id="keep-title">${t.keepMessages}</h3><div class="row">${
-    canSetRetention(chat)
+    canSet
       ? html`<button id="keep" class="plain" type="button" aria-haspopup="menu" @click=${open}>${words}</button>`
       : html`<span class="state">${words}</span>`
   }</div>
-    ${canSetRetention(chat) ? html`<p class="note">${t.shorterLater}</p>` : nothing}</section>`;
+    ${canSet && canShortenRetention(model, chat) ? html`<p class="note">${t.shorterLater}</p>` : nothing}</section>`;
 }
 
 /** Renders the timer section of the group panel. @param {Model} model @param {Chat} chat */

@@ -1,6 +1,7 @@
 // The menus that set a chat's retention period and its timer of disappearing messages. They load on demand.
 import { labelOf } from './disappearing.js';
 import { openMenu } from './popup.js';
+import { canShortenRetention } from './retention.js';
 import { showError } from './text.js';
 import { t } from '../client/view/texts.js';
 
@@ -27,13 +28,16 @@ export function daysOf(model, { id, rules }) {
  */
 export function openRetentionMenu(model, chat, at) {
   const now = daysOf(model, chat);
-  const all = [...new Set([...OFFERED_DAYS, now])].sort((a, b) => a - b);
+  const canShorten = canShortenRetention(model, chat);
+  const all = [...new Set([...OFFERED_DAYS, now])]
+    .filter((days) => canShorten || (days || NO_RULE) >= (now || NO_RULE))
+    .sort((a, b) => a - b);
   const set = (/** @type {number} */ days) => () =>
     days !== now &&
     model.client.setRules(chat.id, { keepDays: days || NO_RULE }).catch((error) => showError(model, error));
   openMenu(
     model,
-    { at, title: t.keepTitle },
+    { at, title: canShorten ? t.keepTitle : t.keepMessages },
     all.map((days) => ({ label: t.keptFor(days), isOn: days === now, run: set(days) })),
   );
 }

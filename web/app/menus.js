@@ -336,7 +336,7 @@ function chatItems(model, chat, at) {
     },
     ...muteItems(model, chat),
     chat.kind === 'direct' &&
-      canSetRetention(chat) && {
+      canSetRetention(model, chat) && {
         id: 'retention',
         label: t.keepAsk,
         icon: 'history',
