@@ -38,11 +38,13 @@ export class Tickets extends EventEmitter {
     return this.queue.get(ticketOf(visitor))?.chat ?? '';
   }
 
-  /** The IDs derive from the visitor, so a second call changes nothing. @param {string} visitor */
+  /** The IDs derive from the visitor, so a second call creates no chat. @param {string} visitor */
   async create(visitor) {
     const chat = ticketOf(visitor);
     const name = visitorName(visitor);
-    await this.#parley.call('chat.create', { chat: notesOf(chat), name, members: [...AGENTS.keys()] });
+    // The agents can change between calls, and `chat.create` gives `conflict` for a new member of an existing chat.
+    await this.#parley.call('chat.create', { chat: notesOf(chat), name });
+    await this.#parley.call('chat.add', { chat: notesOf(chat), members: [...AGENTS.keys()] });
     await this.#parley.call('chat.create', {
       chat,
       name,

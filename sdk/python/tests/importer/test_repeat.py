@@ -176,6 +176,13 @@ def test_a_trial_can_be_deleted_and_imported_again(site, run):
     assert "Deleted 2 chats" in run("slack", export, "--delete").out
 
 
+def test_a_later_export_adds_a_member_who_has_never_been_in_the_chat(site, run):
+    messages = [say(1, "UA", "hello")]
+    run("slack", workspace(messages, members=["UA"]))
+    run("slack", workspace(messages))
+    assert {member["user"] for member in site.request("members", chat="slack:C1")["members"]} == {"UA", "UB"}
+
+
 def test_deleting_spares_chats_that_existed_before(site, run):
     site.request("send", to="UA", as_="UB", body="ours")
     site.request("chat.create", chat="slack:C1", members=["eve"])

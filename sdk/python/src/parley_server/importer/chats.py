@@ -126,6 +126,19 @@ def _update_group(target: Target, copier: Copier, chat: Chat, summary: Json, sto
             target.attempt("rules", chat.label, "chat.rules", chat=summary["chat"], listed="on")
 
 
+def _create(target: Target, fields: Json) -> Json:
+    """A later export may have new members, which causes a conflict. The caller checks whose chat it is."""
+    try:
+        return target.request("chat.create", **fields)
+    except ParleyError as conflict:
+        if conflict.name != "conflict" or "chat" not in fields:
+            raise
+        try:
+            return {"chat": target.request("chat.get", chat=fields["chat"])["chat"], "dup": True}
+        except ParleyError:
+            raise conflict from None  # the chat was deleted
+
+
 def _open(target: Target, chat: Chat) -> Json:
     """Creates the chat unless it exists, and returns its summary."""
     id = marker = target.id_of(chat)
@@ -140,7 +153,7 @@ def _open(target: Target, chat: Chat) -> Json:
             fields["as"] = chat.owner
     if chat.described or chat.direct:
         metadata = chat.metadata | {MARKER: marker, VERSION: THREADS_VERSION}
-        ack = target.request("chat.create", metadata=metadata, **fields)
+        ack = _create(target, fields | {"metadata": metadata})
         target.stage.report.count("chats", not ack.get("dup"))
         id = ack["chat"]
         if not chat.direct and not ack.get("dup") and chat.owner != chat.creator:
