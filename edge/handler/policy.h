@@ -19,6 +19,9 @@ bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction);
 bool edge_policy_allows_event(const edge_ctx *ctx);
 bool edge_policy_allows_stream(const edge_ctx *ctx);
 bool edge_policy_allows_timer(const edge_ctx *ctx, uint32_t disappear_s); /* also checks the range */
+/* Returns true if the requester may only lengthen the retention period of the chat, whose ID has no tenant. The store
+ * enforces this, because only it knows the current period. */
+bool edge_policy_protects_history(const edge_ctx *ctx, const char *chat);
 bool edge_policy_allows_encryption(const edge_ctx *ctx);
 bool edge_policy_allows_listing(const edge_ctx *ctx, Client__Switch listed);
 /* Checks the field `locks`, which may be NULL and requires an API key. Stores it in *to as a set of mesh_lock. */

@@ -121,7 +121,7 @@ const mesh_setting mesh_conf_settings[] = {
     { "edge.custom_events", EDGE, RELOADED, MESH_SETTING_SWITCH, "on", 0, 0,
       "Whether users may send custom events: on or off. Your backend can always send them." },
     { "edge.disappearing_messages", EDGE, RELOADED, MESH_SETTING_SWITCH, "on", 0, 0,
-      "Whether users may turn on disappearing messages in a chat: on or off. Your backend always can." },
+      "Whether users may set a timer or shorten a chat's keep_days: on or off. Your backend always can." },
     INT("edge.receipts", EDGE, 0, "1", 0, 1,
         "1 enables delivery and read receipts; 0 disables them. A user's own devices always share read positions."),
     { "edge.origins", EDGE, 0, MESH_SETTING_ORIGINS, "", 0, 0,

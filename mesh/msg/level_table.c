@@ -11,6 +11,8 @@
 
 const mesh_level_rule mesh_level_table[] = {
     { &mesh__msg__descriptor, "devices_read", STORE_GROUP_LEVEL_V2_1, "devices", 0 },
+    { &mesh__chat_edit__descriptor, "no_shorter_period", STORE_GROUP_LEVEL_V2_1, "no_shorter_period", 0 },
+    { &mesh__invite__descriptor, "number", 0, "link_floor", 0 },
     { &mesh__msg__descriptor, "device_list", 0, "device_list", 0 },
     { &mesh__msg__descriptor, "slots_query", STORE_GROUP_LEVEL_V2_1, "slot_audit", 0 },
     { &mesh__msg__descriptor, "slots_report", 0, "slots_report", 0 },

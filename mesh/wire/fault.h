@@ -85,11 +85,15 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_EXPECTED "expected"       /* conflict: the metadata does not match if_metadata */
 #define FAULT_DETAIL_PATCHED "patched"         /* invalid: the metadata would be too large after the patch */
 #define FAULT_DETAIL_EXISTS "exists" /* conflict: the chat to create exists without the requested timer or locks */
-#define FAULT_DETAIL_NO_STREAM "no_stream" /* unsupported: a member who is under slow mode cannot stream */
-#define FAULT_DETAIL_REACTIONS "reactions" /* invalid: the member or the message has too many reactions */
-#define FAULT_DETAIL_PINS "pins"           /* invalid: the chat has too many pinned messages */
-#define FAULT_DETAIL_BLOCKS "blocks"       /* invalid: the user has blocked too many users */
-#define FAULT_DETAIL_CONTACTS "contacts"   /* invalid: the user has too many contacts */
+#define FAULT_DETAIL_OTHER_MEMBERS "other_members" /* conflict: a requested member has never been in the chat */
+#define FAULT_DETAIL_OTHER_KIND "other_kind" /* conflict: the chat has another history rule, or is not a channel */
+#define FAULT_DETAIL_SHORTER "shorter"       /* denied: the requester may not shorten the chat's retention period */
+#define FAULT_DETAIL_OLD_LINK "old_link"     /* not_found: the requester was removed after the link's creation */
+#define FAULT_DETAIL_NO_STREAM "no_stream"   /* unsupported: a member who is under slow mode cannot stream */
+#define FAULT_DETAIL_REACTIONS "reactions"   /* invalid: the member or the message has too many reactions */
+#define FAULT_DETAIL_PINS "pins"             /* invalid: the chat has too many pinned messages */
+#define FAULT_DETAIL_BLOCKS "blocks"         /* invalid: the user has blocked too many users */
+#define FAULT_DETAIL_CONTACTS "contacts"     /* invalid: the user has too many contacts */
 /* conflict: an encrypted chat cannot start again as a channel */
 #define FAULT_DETAIL_WAS_ENCRYPTED "was_encrypted"
 #define FAULT_DETAIL_DELETING "deleting"       /* busy: the rows of the deleted chat are still being removed */

@@ -467,7 +467,7 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_CHAT_JOIN] = {
         .kind = STORE_KIND_WRITE, .apply = store_join_apply, .keyed = true, .validate = store_validate_chat_join,
         .content = store_validate_content_chat_join, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always,
-        .predict = store_predict_chat_entry, .purpose = store_purpose_other },
+        .predict = store_predict_chat_join, .purpose = store_purpose_other },
     [MESH__MSG__BODY_CHAT_PEEK] = {
         .kind = STORE_KIND_READ, .read = store_join_peek, .validate = store_validate_chat_peek,
         .predict = store_predict_read_peek, .priority = STORE_PRIORITY_READ },

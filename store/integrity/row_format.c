@@ -34,6 +34,7 @@ static const row_type types[UINT8_MAX + 1] = {
     [STORE_TABLE_WEBHOOKS] = &mesh__hooks__descriptor,
     [STORE_TABLE_WEBHOOK_QUEUE] = &mesh__hook_news__descriptor,
     [STORE_TABLE_INVITES] = &mesh__invite_list__descriptor,
+    [STORE_TABLE_LINK_FLOOR] = &store__link_floor_row__descriptor,
     [STORE_TABLE_USER_BAN] = &mesh__user_ban__descriptor,
     [STORE_TABLE_PEERS] = &mesh__group_peers__descriptor,
     [STORE_TABLE_LARGE_AVATAR] = &store__large_avatar_row__descriptor,

@@ -413,6 +413,11 @@ void store_key_cooldown(store_key *key, mesh_slot slot, const char *chat, const 
     pair(key, STORE_TABLE_COOLDOWN, slot, chat, user);
 }
 
+void store_key_link_floor(store_key *key, mesh_slot slot, const char *chat, const char *user)
+{
+    pair(key, STORE_TABLE_LINK_FLOOR, slot, chat, user);
+}
+
 void store_key_invites(store_key *key, mesh_slot slot, const char *chat)
 {
     one(key, STORE_TABLE_INVITES, slot, chat);

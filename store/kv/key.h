@@ -100,6 +100,7 @@ void store_key_cooldown(store_key *key, mesh_slot slot, const char *chat, const 
  * only for that user. An empty `user` selects the tree of messages deleted for everyone. */
 void store_key_deleted(store_key *key, mesh_slot slot, const char *chat, const char *user, uint64_t node);
 void store_key_invites(store_key *key, mesh_slot slot, const char *chat);
+void store_key_link_floor(store_key *key, mesh_slot slot, const char *chat, const char *user);
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_user_ban(store_key *key, mesh_slot slot, const char *user);
 /* Keys for group presence (store/apply/chat/members/group_presence.h). Peers are members who see each other's presence.

@@ -206,7 +206,8 @@ test('a recreated group has none of its former members, bans, invites, locks or 
   await call(KEY, 'chat.create', first, 'conflict');
   const { seq } = await create(chat, { members: ['cat', 'dan'] });
   await call('cat', 'send', { chat, body: 'new' });
-  assert.equal((await create(chat)).seq, seq);
+  assert.equal((await create(chat, { members: ['cat'] })).seq, seq);
+  await call(KEY, 'chat.create', { chat, members: ['ann'] }, 'conflict');
   await call('ann', 'chat.join', { invite }, 'not_found');
   assert.deepEqual(await outline('ann', chat), ['removed']);
   assert.deepEqual(await outline('dan', chat), ['created', 'new']);

@@ -64,11 +64,43 @@ test('metadata keeps every digit of a large integer', async () => {
 
 test('creating a chat with a chosen ID again changes nothing', async () => {
   assert.equal((await create('order-17', { name: 'Lamp', metadata: { order: 17 } })).chat, 'order-17');
-  const again = await create('order-17', { name: 'Other', members: ['eve'] });
+  const again = await create('order-17', { name: 'Other', members: ['bob'] });
   assert.deepEqual([again.chat, again.seq, again.dup], ['order-17', 1, true]);
   const chat = await call('ann', 'chat.get', { chat: 'order-17' });
   assert.deepEqual([chat.name, chat.metadata], ['Lamp', { order: 17 }]);
-  await call('eve', 'chat.get', { chat: 'order-17' }, 404);
+});
+
+test('creating a chat gives conflict if the existing one cannot be the requested one', async () => {
+  const first = { chat: 'ticket-17', client_msg_id: 'ticket-17', members: ['ann', 'bob'] };
+  await call(null, 'chat.create', first);
+  for (const [change, message] of [
+    [{ members: ['eve', 'bob'] }, /never been in it/],
+    [{ members: ['eve', 'bob'], client_msg_id: 'other' }, /never been in it/],
+    [{ as: 'eve', members: ['bob'] }, /never been in it/],
+    [{ history: 'from_join' }, /another history rule/],
+    [{ channel: true }, /as a group/],
+  ])
+    assert.match((await call(null, 'chat.create', { ...first, ...change }, 409)).message, message);
+  await call('eve', 'chat.get', { chat: first.chat }, 404);
+  assert.ok((await call(ADMIN, 'chat.create', first)).dup, "another key's user is no requested member");
+});
+
+test('removals, renames and conversions do not break get-or-create', async () => {
+  for (const channel of [false, true]) {
+    const chat = `changed-${channel}`;
+    const repeat = async () => assert.ok((await create(chat, { name: 'Desk', channel })).dup);
+    await create(chat, { name: 'Desk', channel });
+    for (const [type, fields] of [
+      ['chat.update', { name: 'Renamed' }],
+      ['chat.remove', { members: ['ann'] }],
+      ['chat.convert', { channel: !channel }],
+      ['chat.remove', { members: ['bob'] }],
+      ['chat.convert', { channel }],
+    ]) {
+      await call(null, type, { chat, ...fields });
+      await repeat();
+    }
+  }
 });
 
 test('only the backend chooses IDs, and not those of direct chats or derived ones', async () => {

@@ -100,12 +100,11 @@ test('by default, only the backend turns on encryption', async () => {
 
 test('each change of members or keys outdates the epoch, but a retry is acknowledged', async () => {
   const chat = await create('ann', { members: ['bob', 'cyd'] });
-  const { invite } = await ok('ann', 'chat.invite', { chat });
   for (const change of [
     () => changeKeys('bob'),
     () => ok('ann', 'chat.add', { chat, members: ['dan'] }),
     () => ok('ann', 'chat.remove', { chat, members: ['dan'] }),
-    () => ok('dan', 'chat.join', { invite }),
+    async () => ok('dan', 'chat.join', { invite: (await ok('ann', 'chat.invite', { chat })).invite }),
     () => ok('cyd', 'chat.leave', { chat }),
     () => ok('ann', 'chat.ban', { chat, user: 'bob' }),
   ]) {

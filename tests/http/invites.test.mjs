@@ -74,6 +74,17 @@ for (const channel of [false, true]) {
     assert.ok(!server.log.includes(invite.slice(-32)), 'the secret is not logged');
   });
 
+  test(`a user who was removed from a ${channel ? 'channel' : 'group'} needs a newer link`, async () => {
+    const user = `removed-${channel}`;
+    tokens[user] = server.token(user);
+    const { chat } = await ok('default', 'chat.create', { name: 'Support', channel });
+    const { invite } = await ok('default', 'chat.invite', { chat });
+    await ok(user, 'chat.join', { invite });
+    await ok('default', 'chat.remove', { chat, members: [user], client_msg_id: randomUUID() });
+    for (const type of ['chat.peek', 'chat.join']) await fails('not_found', /were removed/, user, type, { invite });
+    await ok(user, 'chat.join', { invite: (await ok('default', 'chat.invite', { chat })).invite });
+  });
+
   test(`in a ${channel ? 'channel' : 'group'}, ban_id deletes the messages before that ban, and changes no ban`, async () => {
     const { chat } = await ok('ann', 'chat.create', { name: 'Lunch', channel, members: ['bob', 'cat'] });
     await ok('ann', 'chat.rules', { chat, post: 'member' });

@@ -181,6 +181,35 @@ test('with create_chats = backend, users write only in chats that exist', async 
   await ok(cluster.token('ann'), 'chat.create', { members: ['bob'] });
 });
 
+async function assertOnlyLengthens(credential, key, chat, as) {
+  const keep = (keep_days) => ['chat.rules', { chat, keep_days, client_msg_id: randomUUID() }];
+  const isDenied = (days) => fails('denied', /backend may shorten/, credential, ...keep(days));
+  for (const days of [1, 36499]) await isDenied(days);
+  await ok(key, 'chat.rules', { as, chat, keep_days: 30, client_msg_id: randomUUID() });
+  await isDenied(29);
+  for (const days of [30, 90]) await ok(credential, ...keep(days));
+  await isDenied(30);
+  assert.equal((await ok(credential, 'chat.get', { chat })).rules.keep_days, 90);
+  await ok(credential, ...keep(36500));
+  await isDenied(90);
+}
+
+test('a user cannot shorten the retention period of a direct chat, except for notes to self', async () => {
+  const lea = cluster.token('lea');
+  const { chat } = await ok(lea, 'send', { to: 'kai', body: 'hi' });
+  await assertOnlyLengthens(lea, keys.default, chat, 'kai');
+  await ok(lea, 'chat.rules', { chat, disappear_s: 60, client_msg_id: randomUUID() });
+  const notes = await ok(lea, 'send', { to: 'lea', body: 'milk' });
+  await ok(lea, 'chat.rules', { chat: notes.chat, keep_days: 1, client_msg_id: randomUUID() });
+});
+
+test('with disappearing_messages = off, an owner cannot shorten the retention period', async () => {
+  for (const channel of [false, true]) {
+    const { chat } = await ok(keys.shop, 'chat.create', { as: 'lea', name: 'Records', channel });
+    await assertOnlyLengthens(token('lea'), keys.shop, chat, 'lea');
+  }
+});
+
 test('with change_name = off, only the backend changes a name', async () => {
   await fails('denied', /backend may change/, token('ann'), 'profile', { name: 'Support' });
   await ok(keys.shop, 'profile', { as: 'ann', name: 'Ann' });

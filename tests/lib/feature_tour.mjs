@@ -49,6 +49,13 @@ export async function tourFeatures(cluster, phase) {
   await call(early, 'chat.archive', { chat: direct.chat });
   await call(owner, 'send', { to: early, body: 'text' });
 
+  // A removal beside a link, a channel's conversion, and a user's retention period in a direct chat.
+  const club = { chat: (await call(owner, 'chat.create', { members: [member], channel: true })).chat };
+  await call(owner, 'chat.invite', club);
+  await call(owner, 'chat.remove', { ...club, members: [member] });
+  await call(owner, 'chat.convert', { ...club, channel: false });
+  await call(owner, 'chat.rules', { chat: direct.chat, keep_days: 36500 });
+
   // An agent's message, with its quote and its forward.
   const agent = execFileSync(cluster.binary, ['token', member, '--agent', 'Agent', '--send', '--data', cluster.data]);
   const desk = await call(owner, 'chat.create', { members: [admin, member, guest] });

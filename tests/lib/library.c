@@ -125,6 +125,8 @@ static int channel(char **words)
     expect_done(sue, parley_unfollow(sue, chat));
 
     expect_done(owner, parley_unban(owner, chat, "sue"));
+    assert(await_response(sue, parley_join(sue, NULL, invite)).type == PARLEY_REFUSED); /* it predates the ban */
+    snprintf(invite, sizeof invite, "%s", await_response(owner, parley_invite(owner, chat, 0, 0)).text);
     expect_done(sue, parley_join(sue, NULL, invite));
     expect_done(owner, parley_convert(owner, chat, false));
     expect_done(sue, parley_leave(sue, chat));

@@ -203,11 +203,11 @@ static void check_absence(const channel_model *m, const channel_absence *absence
     }
 }
 
-static void check_ban(const channel_model *m, sim_client *c)
+static void check_refused_join(const channel_model *m, sim_client *c)
 {
     const sim_op *op = sim_join(c, m->invite);
     if (!SIM_WAIT(m->s, ANSWER_MS, op->state != OP_WAITING) || op->state != OP_REFUSED) {
-        sim_violation(m->s, "channel: the banned user %s may join", c->user);
+        sim_violation(m->s, "channel: the banned or removed user %s may join by the old link", c->user);
     }
 }
 
@@ -452,8 +452,8 @@ static void check_user(const channel_model *m, size_t user)
     check_user_shard(m, user, role != CLIENT__ROLE__ROLE_NONE ? summary : NULL);
     if (role != m->role[user]) {
         sim_violation(m->s, "channel: %s has role %d, not %d", c->user, (int)role, (int)m->role[user]);
-    } else if (m->banned[user]) {
-        check_ban(m, c);
+    } else if (m->banned[user] || (role == CLIENT__ROLE__ROLE_NONE && m->lost_link[user] && m->voids_links)) {
+        check_refused_join(m, c);
     } else if (role == CLIENT__ROLE__ROLE_NONE) {
         return;
     } else if (summary->channel != m->channel || summary->member_count != size) {

@@ -66,6 +66,8 @@ typedef struct channel_model {
     bool channel;
     Client__Role role[CHANNEL_USERS];
     bool banned[CHANNEL_USERS];
+    bool lost_link[CHANNEL_USERS];         /* the user has been removed, and the chat is not open */
+    bool voids_links;                      /* the cluster has had the level for that from the start */
     bool was_member[CHANNEL_USERS];        /* the user has ever been a group member or on the channel's staff */
     bool ended[CHANNEL_USERS];             /* the user has left as a subscriber, and has not returned */
     bool missed_conversion[CHANNEL_USERS]; /* the chat was converted while the user was a former member */

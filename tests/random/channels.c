@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/base/alloc.h"
+#include "mesh/version.h"
 #include "tests/random/channel_model.h"
 #include "tests/random/plan.h"
 
@@ -77,6 +78,10 @@ static void finish_change(workload *w)
     if (w->m.role[user] != CLIENT__ROLE__ROLE_NONE && w->change.role == CLIENT__ROLE__ROLE_NONE && !repeated_leave) {
         begin_absence(&w->m, user, sim_sent(op)->seq);
     }
+    const bool removes = op->request->body_case == CLIENT__REQUEST__BODY_CHAT_REMOVE || w->change.banned;
+    if (removes && w->m.role[user] != CLIENT__ROLE__ROLE_NONE && !w->open) {
+        w->m.lost_link[user] = true;
+    }
     for (size_t i = 0; i < CHANNEL_USERS; i++) {
         bool was = w->m.channel && w->m.role[i] == CLIENT__ROLE__ROLE_MEMBER;
         Client__Role role = i == user ? w->change.role : w->m.role[i];
@@ -99,7 +104,8 @@ static const sim_op *admit(workload *w, sim_client *c)
         char text[1024];
         return sim_post(c, w->m.chat, new_text(w->p, text));
     }
-    return plan_pick(w->p, 2) ? sim_add(w->p->client[0], w->m.chat, c->user) : sim_join(c, w->m.invite);
+    const bool adds = plan_pick(w->p, 2) || w->m.lost_link[w->change.user];
+    return adds ? sim_add(w->p->client[0], w->m.chat, c->user) : sim_join(c, w->m.invite);
 }
 
 static const sim_op *any_change(workload *w, sim_client *c)
@@ -259,6 +265,7 @@ static bool populate(workload *w)
         return false;
     }
     w->m.invite = invite->answer->invite->invite;
+    w->m.voids_links = store_core_cluster_level(sim_store_at(p->s, "store1")) >= STORE_GROUP_LEVEL_V2_1;
     for (unsigned i = 0; i < CHANNEL_USERS; i++) {
         start_change(w);
         (void)succeeds(p, w->change.op);

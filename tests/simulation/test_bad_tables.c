@@ -238,6 +238,9 @@ static bool invent_row(const world *w, char table, store_key *key)
     case STORE_TABLE_COOLDOWN:
         store_key_cooldown(key, channel.slot, channel.id, bob.id);
         break;
+    case STORE_TABLE_LINK_FLOOR:
+        store_key_link_floor(key, group.slot, group.id, bob.id);
+        break;
     case STORE_TABLE_WAITING:
         store_key_waiting(key, channel.slot, channel.id, 0);
         break;

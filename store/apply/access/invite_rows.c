@@ -47,6 +47,11 @@ Mesh__InviteList *store_invite_rows_load(store_fsm *fsm, mesh_arena *arena, cons
     return list;
 }
 
+bool store_invite_rows_exist(store_fsm *fsm, const store_chat *chat)
+{
+    return load_row(fsm, fsm->arena, chat) != NULL;
+}
+
 void store_invite_rows_save(store_fsm *fsm, const store_chat *chat, const Mesh__InviteList *list)
 {
     store_key key;

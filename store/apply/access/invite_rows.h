@@ -17,6 +17,8 @@ Mesh__InviteList *store_invite_rows_load(store_fsm *fsm, mesh_arena *arena, cons
 /* The same without the links of muted users. */
 Mesh__InviteList *store_invite_rows_load_unmuted(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                                  uint64_t now_ms);
+/* Returns true if the chat has stored links, usable or not. Sets fsm->error if the row is unreadable. */
+bool store_invite_rows_exist(store_fsm *fsm, const store_chat *chat);
 void store_invite_rows_save(store_fsm *fsm, const store_chat *chat, const Mesh__InviteList *list);
 
 /* Deletes the links that are not usable now. Call it before a change that could make them usable again, such as a

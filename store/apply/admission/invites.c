@@ -5,6 +5,7 @@
 
 #include "mesh/msg/invite.h"
 #include "store/apply/access/invite_rows.h"
+#include "store/apply/access/link_floor.h"
 #include "store/apply/admission/moderator.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/admin.h"
@@ -20,11 +21,12 @@ static size_t index_of(const Mesh__InviteList *list, ProtobufCBinaryData prefix)
     return i;
 }
 
-bool store_invites_admit(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, ProtobufCBinaryData hash,
-                         uint64_t now_ms)
+const Mesh__Invite *store_invites_find(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
+                                       ProtobufCBinaryData hash, uint64_t now_ms)
 {
     const Mesh__InviteList *list = store_invite_rows_load(fsm, arena, chat, now_ms);
-    return hash.len == MESH_INVITE_HASH && index_of(list, hash) < list->n_invites;
+    size_t at = hash.len == MESH_INVITE_HASH ? index_of(list, hash) : list->n_invites;
+    return at < list->n_invites ? list->invites[at] : NULL;
 }
 
 bool store_invites_allow_creator(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, ProtobufCBinaryData hash,
@@ -72,7 +74,7 @@ static void revoke_link(store_fsm *fsm, const store_chat *chat, const Mesh__Invi
     respond(fsm->arena, chat, list, answer);
 }
 
-static void create_link(store_fsm *fsm, const store_chat *chat, const Mesh__InviteSet *set, Mesh__Msg *answer)
+static void create_link(store_fsm *fsm, store_chat *chat, const Mesh__InviteSet *set, Mesh__Msg *answer)
 {
     static char full[] = FAULT_DETAIL_INVITES;
     Mesh__InviteList *list = store_invite_rows_load(fsm, fsm->arena, chat, fsm->stamp);
@@ -92,6 +94,7 @@ static void create_link(store_fsm *fsm, const store_chat *chat, const Mesh__Invi
         invite->admin = store_admin_allows(fsm, chat->id, set->user);
         invite->until_ms = set->invite->until_ms;
         invite->uses = set->invite->uses;
+        invite->number = store_link_floor_next_number(fsm, chat);
         store_invite_rows_save(fsm, chat, list);
     }
     list->invites += at;
@@ -102,7 +105,7 @@ static void create_link(store_fsm *fsm, const store_chat *chat, const Mesh__Invi
 void store_invites_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__InviteSet *set = msg->invite_set;
-    const store_chat *chat = store_moderator_chat(fsm, fsm->arena, set->chat, set->user, answer);
+    store_chat *chat = store_moderator_chat(fsm, fsm->arena, set->chat, set->user, answer);
     if (chat == NULL) {
         return;
     }

@@ -12,10 +12,10 @@
 store_fsm_handler store_invites_apply;
 store_fsm_reader store_invites_read;
 
-/* Returns true if the chat has a link with this hash that is usable at now_ms. Sets fsm->error if the row is
+/* Returns the chat's link with this hash if it is usable at now_ms, and otherwise NULL. Sets fsm->error if the row is
  * unreadable. */
-bool store_invites_admit(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, ProtobufCBinaryData hash,
-                         uint64_t now_ms);
+const Mesh__Invite *store_invites_find(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
+                                       ProtobufCBinaryData hash, uint64_t now_ms);
 /* Returns true unless a muted user created the link with this hash. In that case sets `answer` to FAULT_NOT_FOUND. */
 bool store_invites_allow_creator(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, ProtobufCBinaryData hash,
                                  uint64_t now_ms, Mesh__Msg *answer);

@@ -2,6 +2,7 @@
 #include "store/apply/admission/join.h"
 
 #include "store/apply/access/bans.h"
+#include "store/apply/access/link_floor.h"
 #include "store/apply/admission/invites.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/apply_chat.h"
@@ -80,7 +81,9 @@ static bool admits(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, co
                    uint64_t now_ms, Mesh__Msg *answer)
 {
     static char banned[] = FAULT_DETAIL_BANNED;
-    if (join->invite_hash.len > 0 ? !store_invites_admit(fsm, arena, chat, join->invite_hash, now_ms) : !open) {
+    const bool has_link = join->invite_hash.len > 0;
+    const Mesh__Invite *invite = has_link ? store_invites_find(fsm, arena, chat, join->invite_hash, now_ms) : NULL;
+    if (has_link ? invite == NULL : !open) {
         store_entry_respond_fault(arena, answer, FAULT_NOT_FOUND);
         return false;
     }
@@ -92,6 +95,10 @@ static bool admits(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, co
         store_entry_respond_fault(arena, answer, FAULT_DENIED);
         answer->fault->detail = banned;
         answer->fault->restriction = store_bans_restriction(fsm, arena, chat, join->user, true, now_ms);
+        return false;
+    }
+    if (!open && !store_link_floor_admits(fsm, arena, chat, join->user, invite)) {
+        store_entry_respond_detail(arena, answer, FAULT_NOT_FOUND, FAULT_DETAIL_OLD_LINK);
         return false;
     }
     return true;

@@ -8,6 +8,7 @@
 #include "mesh/version.h"
 #include "store/apply/access/bans.h"
 #include "store/apply/access/invite_rows.h"
+#include "store/apply/access/link_floor.h"
 #include "store/apply/access/rejoin.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/roster.h"
@@ -420,11 +421,16 @@ static char *detail_of(const edit *e, mesh_fault fault)
 {
     static char joins[] = FAULT_DETAIL_JOINS, staff[] = FAULT_DETAIL_STAFF, owner[] = FAULT_DETAIL_OWNER,
                 rules[] = FAULT_DETAIL_RULES, history[] = FAULT_DETAIL_ENCRYPT_HISTORY,
-                size[] = FAULT_DETAIL_ENCRYPTED_SIZE, listed[] = FAULT_DETAIL_LISTED;
+                size[] = FAULT_DETAIL_ENCRYPTED_SIZE, listed[] = FAULT_DETAIL_LISTED, shorter[] = FAULT_DETAIL_SHORTER;
     const Mesh__ChatEdit *request = e->request;
     bool encrypts = request->rules != NULL && request->rules->encrypted;
     if (patches(request)) {
         return mesh_metadata_patch_detail(fault);
+    }
+    /* A former member must not learn the current period. */
+    if (fault == FAULT_DENIED && e->by != NULL && store_member_present(e->by) &&
+        store_apply_rules_shortens_without_right(e->chat, request)) {
+        return shorter;
     }
     if (fault == FAULT_INVALID && request->op == MESH__EDIT_OP__EDIT_ADD) {
         return joins;
@@ -457,6 +463,7 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__
     }
     Mesh__ChatEdit content = *request;
     content.expired = false;
+    content.no_shorter_period = false; /* a policy can change between a request and its retry */
     content.user_name = empty;
     uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
     /* Skip the duplicate check for a request to decline a group. It has no client_msg_id, and repeating it is
@@ -502,6 +509,10 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__
         store_entry_respond_fault(fsm->arena, answer, fault);
         answer->fault->detail = detail_of(&e, fault);
         return;
+    }
+    if (request->op == MESH__EDIT_OP__EDIT_REMOVE) {
+        store_link_floor_raise(fsm, e.chat, e.users, e.n_users);
+        store_link_floor_raise(fsm, e.chat, e.subscribers, e.n_subscribers);
     }
     change_subscribers(fsm, &e);
     const Mesh__Entry *entry = e.n_users > 0 || e.changes ? append_entry(fsm, &e) : NULL;

@@ -13,6 +13,7 @@
 #include "store/apply/chat/settings/encrypted_size.h"
 #include "store/apply/chat/settings/epoch.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"
 #include "store/apply/notice/notice.h"
 #include "store/apply/tenant/tenant_index.h"
@@ -104,9 +105,54 @@ static bool lacks_rules(const store_chat *chat, const Mesh__ChatCreate *create, 
     return (lacks_timer || (create->locks & ~chat->locks) != 0) && !is_retry;
 }
 
+/* `first` is the chat's first entry, or NULL. A conversion below level 17 did not set was_channel. Only channels count
+ * removals, but a recreation raises that counter too. */
+static bool has_been_channel(const store_chat *chat, const Mesh__Entry *first)
+{
+    return chat->channel || chat->was_channel || (first != NULL && first->channel) ||
+           (chat->removals > 0 && chat->deleted_seq == 0);
+}
+
+/* Membership in a deleted chat with the same ID does not count. */
+static bool has_been_member(const store_chat *chat, const char *user)
+{
+    const store_member *member = store_chat_member(chat, user);
+    return member != NULL && store_member_next(member, chat->deleted_seq) != 0;
+}
+
+/* The creator is a requested member too, unless it is an API key's own user: several keys may share a chat's ID. */
+static bool has_had_members(const store_fsm *fsm, const store_chat *chat, const Mesh__ChatCreate *create)
+{
+    for (size_t i = 0; i < create->n_members; i++) {
+        if (!has_been_member(chat, create->members[i])) {
+            return false;
+        }
+    }
+    return store_admin_is_key_user(fsm, create->user) || has_been_member(chat, create->user);
+}
+
+/* Returns the detail of the conflict if the existing group or channel cannot be the requested one, and otherwise NULL.
+ * No change of a chat causes such a conflict, so the request that created the chat can always be repeated. */
+static const char *mismatch(const store_fsm *fsm, const store_chat *chat, const Mesh__ChatCreate *create,
+                            const Mesh__Entry *first)
+{
+    /* A recreated encrypted chat keeps its history rule, whatever the request says. */
+    const bool inherits_history = chat->epoch != 0 && chat->deleted_seq != 0;
+    if (create->history != chat->history && !inherits_history) {
+        return FAULT_DETAIL_OTHER_KIND;
+    }
+    if (has_been_channel(chat, first)) {
+        return NULL; /* a former subscriber leaves no record, so the members cannot be compared */
+    }
+    if (create->channel) {
+        return FAULT_DETAIL_OTHER_KIND;
+    }
+    return has_had_members(fsm, chat, create) ? NULL : FAULT_DETAIL_OTHER_MEMBERS;
+}
+
 /* Responds to a request to create a chat that already exists. The ack describes the chat's first entry, or its last
- * entry if the first has expired. The request fails if the chat was deleted, or lacks the requested encryption,
- * timer or locks. */
+ * entry if the first has expired. The request fails if the chat was deleted, cannot be the requested one, or lacks
+ * the requested encryption, timer or locks. */
 static void respond_exists(store_fsm *fsm, const store_chat *chat, const Mesh__ChatCreate *create, Mesh__Msg *answer)
 {
     Mesh__Entry *first = NULL;
@@ -127,6 +173,11 @@ static void respond_exists(store_fsm *fsm, const store_chat *chat, const Mesh__C
                        : store_entry_read(fsm, fsm->arena, chat->slot, create->chat, seq, STORE_ON_COLD_FAIL, &first);
     if (err != MESH_OK) {
         store_entry_respond_missing(fsm, err, create->chat, seq, answer);
+        return;
+    }
+    const char *detail = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ? NULL : mismatch(fsm, chat, create, first);
+    if (detail != NULL) {
+        store_entry_respond_detail(fsm->arena, answer, FAULT_CONFLICT, detail);
     } else if (lacks_rules(chat, create, first)) {
         store_entry_respond_detail(fsm->arena, answer, FAULT_CONFLICT, FAULT_DETAIL_EXISTS);
     } else if (first != NULL) {
@@ -212,8 +263,13 @@ static void create_group(store_fsm *fsm, const Mesh__Msg *msg, uint64_t hash, Me
         return;
     }
     if (err == MESH_OK && chat->expired_seq > 0 && strcmp(chat->creator, create->user) == 0) {
-        /* The creator is retrying the request, and retention has already deleted the chat's first entry. */
-        store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
+        /* The creator has used the client_msg_id before, and retention has deleted the record of that request. */
+        const char *detail = mismatch(fsm, chat, create, NULL);
+        if (detail != NULL) {
+            store_entry_respond_detail(fsm->arena, answer, FAULT_CONFLICT, detail);
+        } else {
+            store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
+        }
         return;
     }
     if (err == MESH_OK) {

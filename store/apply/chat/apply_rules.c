@@ -71,6 +71,15 @@ static uint32_t wanted_days(const store_chat *chat, const Mesh__Rules *rules)
     return days == 0 ? chat->keep_days : days >= STORE_KEEP_DAYS_MAX ? 0 : days;
 }
 
+bool store_apply_rules_shortens_without_right(const store_chat *chat, const Mesh__ChatEdit *edit)
+{
+    if (!edit->no_shorter_period || edit->rules == NULL) {
+        return false;
+    }
+    const uint32_t days = wanted_days(chat, edit->rules);
+    return days != 0 && (chat->keep_days == 0 || days < chat->keep_days);
+}
+
 static uint32_t wanted_slow_s(const store_chat *chat, const Mesh__Rules *rules)
 {
     return rules->no_slow ? 0 : rules->slow_s != 0 ? rules->slow_s : chat->slow_s;
@@ -202,6 +211,9 @@ mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const
         return FAULT_INVALID;
     }
     if (edit->rules != NULL && edit->rules->set_locks && fsm->message.api_key == NULL) {
+        return FAULT_DENIED;
+    }
+    if (store_apply_rules_shortens_without_right(chat, edit)) {
         return FAULT_DENIED;
     }
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {

@@ -15,4 +15,7 @@ void store_apply_rules_change(store_fsm *fsm, store_chat *chat, const Mesh__Chat
  * becomes a subscriber. The caller saves the chat. */
 void store_apply_rules_appended(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry);
 
+/* Returns true if the request shortens the retention period although the edge has set no_shorter_period. */
+bool store_apply_rules_shortens_without_right(const store_chat *chat, const Mesh__ChatEdit *edit);
+
 #endif

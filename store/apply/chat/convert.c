@@ -2,6 +2,7 @@
  * enabled. */
 #include "store/apply/chat/convert.h"
 
+#include "mesh/version.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
@@ -104,6 +105,7 @@ static mesh_fault to_group(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     entry->users = users;
     entry->n_users = n;
     chat->channel = false;
+    chat->was_channel = fsm->level >= STORE_GROUP_LEVEL_V2_1;
     chat->read_access = MESH__ACCESS__ACCESS_NONE;
     append_rules(fsm, chat, entry);
     store_receipts_chat_members_changed(fsm, chat, &receipts, users, n);

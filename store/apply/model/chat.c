@@ -165,7 +165,7 @@ void store_chat_reset(store_chat *chat, Mesh__HistoryRule history, const char *n
     chat->creator = mesh_strdup(creator);
     chat->created_ms = created_ms;
     chat->history = history;
-    chat->deleted = chat->purged = false;
+    chat->deleted = chat->purged = chat->was_channel = false;
     memset(chat->required_role, 0, sizeof chat->required_role);
     chat->keep_days = chat->previous_keep_days = chat->slow_s = chat->disappear_s = chat->locks = 0;
     chat->keep_from_ms = chat->bans_current_until_ms = 0;
@@ -229,6 +229,8 @@ static void save_channel(const store_chat *chat, Store__ChatRow *row, Store__Cha
     row->channel = chat->channel;
     row->subscribers = chat->subscribers;
     row->removals = chat->removals;
+    row->was_channel = chat->was_channel;
+    row->last_link = chat->last_link;
     row->bans_version = chat->bans_version;
     row->cleanup_ms = chat->cleanup_ms;
     row->cleanup_at = (ProtobufCBinaryData){ chat->cleanup_at.size, chat->cleanup_at.data };
@@ -251,6 +253,8 @@ static void load_channel(store_chat *chat, const Store__ChatRow *row)
     chat->channel = row->channel;
     chat->subscribers = row->subscribers;
     chat->removals = row->removals;
+    chat->was_channel = row->was_channel;
+    chat->last_link = row->last_link;
     chat->bans_version = row->bans_version;
     chat->cleanup_ms = row->cleanup_ms;
     chat->cleanup_steps = row->cleanup_steps;

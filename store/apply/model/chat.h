@@ -149,6 +149,8 @@ typedef struct store_chat {
     bool channel;
     uint32_t subscribers;
     uint64_t removals;
+    bool was_channel;
+    uint64_t last_link; /* see store/apply/access/link_floor.h */
     /* Further rules; see ChatRules in proto/client.proto. 0 selects the default. */
     Mesh__Access join_access, read_access;
     Mesh__Switch grow, list_subscribers;

@@ -310,6 +310,22 @@ void store_predict_chat_edit(store_prediction *p, const Mesh__Msg *msg)
 {
     store_predict_chat_entry(p, msg);
     newcomers(p, msg->key, msg->chat_edit->members, msg->chat_edit->n_members);
+    const store_chat *chat =
+        msg->chat_edit->op == MESH__EDIT_OP__EDIT_REMOVE ? store_prediction_chat(p, msg->key) : NULL;
+    if (chat != NULL) {
+        store_key key;
+        store_key_invites(&key, chat->slot, chat->id);
+        store_prediction_row(p, &key);
+    }
+}
+
+void store_predict_chat_join(store_prediction *p, const Mesh__Msg *msg)
+{
+    store_predict_chat_entry(p, msg);
+    const store_chat *chat = store_prediction_chat(p, msg->key);
+    if (chat != NULL) {
+        store_predict_member_link(p, chat, msg->chat_join);
+    }
 }
 
 /* ---- channel notices ---- */

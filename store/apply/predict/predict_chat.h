@@ -13,6 +13,7 @@ store_predictor store_predict_chat_send;
 store_predictor store_predict_chat_change;
 store_predictor store_predict_chat_create;
 store_predictor store_predict_chat_edit;
+store_predictor store_predict_chat_join;
 store_predictor store_predict_chat_read;
 store_predictor store_predict_chat_clear;
 store_predictor store_predict_chat_thread;

@@ -173,6 +173,18 @@ void store_predict_member_access(store_prediction *p, const store_chat *chat, co
     }
 }
 
+void store_predict_member_link(store_prediction *p, const store_chat *chat, const Mesh__ChatJoin *join)
+{
+    if (join->invite_hash.len == 0 || !store_prediction_fits(join->user)) {
+        return;
+    }
+    store_key key;
+    store_key_invites(&key, chat->slot, chat->id);
+    store_prediction_row(p, &key);
+    store_key_link_floor(&key, chat->slot, chat->id, join->user);
+    store_prediction_row(p, &key);
+}
+
 bool store_predict_member_subscribers(store_prediction *p, const store_chat *chat, const char *after, uint64_t n)
 {
     store_key prefix, from;

@@ -380,6 +380,7 @@ void store_predict_read_peek(store_prediction *p, const Mesh__Msg *msg)
     const reader r = { p, store_prediction_chat(p, msg->chat_peek->chat), msg->chat_peek->user };
     if (r.chat != NULL) {
         invites(p, r.chat);
+        store_predict_member_link(p, r.chat, msg->chat_peek);
         summary(&r);
     }
 }

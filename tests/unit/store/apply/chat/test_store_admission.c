@@ -264,6 +264,65 @@ TEST(banned_user_cannot_return_until_the_ban_ends)
     }
 }
 
+static void edit_members(harness *r, const char *by, Mesh__EditOp op, const char *users)
+{
+    ASSERT_KIND(fixture_edit(r, by, "g", fixture_id(r), op, users), SENT);
+}
+
+TEST(link_does_not_admit_a_user_who_was_removed_after_its_creation)
+{
+    harness *r;
+    EACH_KIND(r)
+    {
+        ASSERT_KIND(set_invite(r, "ann", 1, 0, 0, false), INVITE_LIST);
+        edit_members(r, "ann", MESH__EDIT_OP__EDIT_REMOVE, "bob dan");
+        edit_members(r, "cat", MESH__EDIT_OP__EDIT_LEAVE, "");
+        evict_chat(r);
+        ASSERT_FAULT(join(r, "bob", 1), FAULT_NOT_FOUND);
+        ASSERT_KIND(join(r, "cat", 1), CHAT_LIST);
+        ASSERT_KIND(join(r, "dan", 1), CHAT_LIST); /* he was not in the chat, and so was not removed */
+
+        ASSERT_KIND(set_invite(r, "ann", 2, 0, 0, false), INVITE_LIST);
+        ASSERT_KIND(join(r, "bob", 2), CHAT_LIST);
+        edit_members(r, "ann", MESH__EDIT_OP__EDIT_REMOVE, "bob");
+        ASSERT_FAULT(join(r, "bob", 2), FAULT_NOT_FOUND);
+        edit_members(r, "ann", MESH__EDIT_OP__EDIT_ADD, "bob");
+        edit_members(r, "ann", MESH__EDIT_OP__EDIT_REMOVE, "bob");
+        set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 0);
+        ASSERT_KIND(join(r, "bob", 1), CHAT_LIST);
+    }
+}
+
+TEST(old_link_stays_void_after_a_ban_has_ended)
+{
+    harness *r;
+    EACH_KIND(r)
+    {
+        ASSERT_KIND(set_invite(r, "ann", 1, 0, 0, false), INVITE_LIST);
+        ASSERT_KIND(ban(r, "ann", "bob", 1000, 0), SENT);
+        ASSERT_KIND(ban(r, "ann", "cat", 0, 0), SENT);
+        ASSERT_FAULT(join(r, "cat", 1), FAULT_DENIED);
+        ASSERT_KIND(ban(r, "ann", "cat", 0, OFF), SENT);
+        fixture_sleep(r, 1000);
+        ASSERT_FAULT(join(r, "bob", 1), FAULT_NOT_FOUND);
+        ASSERT_FAULT(join(r, "cat", 1), FAULT_NOT_FOUND);
+    }
+}
+
+TEST(removal_voids_a_link_only_after_finalize)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V2);
+    harness *r = with_chat(false);
+    ASSERT_KIND(set_invite(r, "ann", 1, 0, 0, false), INVITE_LIST);
+    edit_members(r, "ann", MESH__EDIT_OP__EDIT_REMOVE, "bob");
+    assert_int_equal(fixture_rows(r, "="), 0);
+    ASSERT_KIND(join(r, "bob", 1), CHAT_LIST);
+    fixture_raise_level(r, STORE_GROUP_LEVEL_V2_1);
+    edit_members(r, "ann", MESH__EDIT_OP__EDIT_REMOVE, "bob");
+    ASSERT_FAULT(join(r, "bob", 1), FAULT_NOT_FOUND);
+    fixture_destroy(r);
+}
+
 TEST(only_a_higher_role_may_ban)
 {
     harness *r;

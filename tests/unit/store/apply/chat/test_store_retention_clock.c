@@ -182,6 +182,7 @@ TEST(group_avatar_outlives_expired_messages)
 
 /* ---- direct chats ---- */
 
+/* These requests lack no_shorter_period, like those of a backend. */
 TEST(both_users_can_set_the_retention_of_a_direct_chat)
 {
     Mesh__Rules more = MESH__RULES__INIT;
