@@ -175,6 +175,23 @@ test('NewChat encrypts an existing chat after asking, and creates encrypted chat
   await assertOpensEncrypted();
 });
 
+test('NewChat warns before a conversion unless the other user has keys', async (t) => {
+  await (await enter('lea', 'Lea Moss')).send({ to: 'max', body: 'Hi' });
+  const { phone } = await openWithKeys(t, 'max', { state: 'ready' }, { screen: 'NewChat', callbacks: ['onOpenChat'] });
+  await phone.see({ testID: 'member-lea', label: /Lea Moss/ });
+  await phone.tap('New encrypted chat');
+  await phone.see({ role: 'heading', text: 'New encrypted chat' });
+  await phone.tap({ testID: 'member-lea' });
+  await phone.see(/^Lea Moss has no encryption keys yet.*neither of you can write/);
+  await phone.tap(button('Cancel'));
+  await phone.gone('Turn on');
+
+  const keys = { identity: 'identity', put: [{ id: 'phone', keys: 'keys', fallback_key: 'fallback' }] };
+  assert.equal((await server.call(server.token('lea'), 'keys.set', keys)).status, 200);
+  await phone.tap({ testID: 'member-lea' });
+  await phone.see(/^Only the two of you/);
+});
+
 test('NewChat queues the conversion of a chat that the user has left, also offline', async (t) => {
   const { chat } = await bob.send({ to: 'kim', body: 'Hi' });
   const { phone } = await openWithKeys(t, 'kim', { state: 'ready' }, { screen: 'NewChat', callbacks: ['onOpenChat'] });
@@ -186,6 +203,7 @@ test('NewChat queues the conversion of a chat that the user has left, also offli
   await phone.tap('New encrypted chat');
   await phone.see({ role: 'heading', text: 'New encrypted chat' });
   await phone.tap({ testID: 'member-bob' });
+  await phone.see(/^If the app that Bob Miller uses can’t encrypt/);
   await phone.tap('Turn on');
   const isQueued = ({ client }) => client.pending.some((one) => one.fields.encrypted);
   await phone.until('it is queued', () => phone.run(isQueued));

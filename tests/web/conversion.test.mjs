@@ -61,6 +61,23 @@ const questions = (page, count) =>
 const delivered = (page, hasText) => page.locator('#messages [data-seq]', { hasText }).first().waitFor();
 const answer = (page, text, name) => bubble(page, text).getByRole('button', { name }).click();
 
+test('the question warns unless the other user is known to have keys', async (t) => {
+  const { page } = await setUp(t, 'asker', 'keyless');
+  async function question() {
+    await chooseForChat(page, 'Turn on encryption…');
+    const text = await page.textContent('#confirm-text');
+    await page.click('#confirm-no');
+    return text;
+  }
+  assert.match(await question(), /^keyless has no encryption keys yet.*neither of you can write/);
+  const headers = { authorization: `Bearer ${token('keyless')}` };
+  const body = JSON.stringify({ identity: 'identity', put: [{ id: 'phone', keys: 'keys', fallback_key: 'fallback' }] });
+  assert.equal((await fetch(`${base}/v1/keys.set`, { method: 'POST', headers, body })).status, 200);
+  assert.match(await question(), /^Only the two of you/);
+  await stopServer();
+  assert.match(await question(), /^If the app that keyless uses can’t encrypt/);
+});
+
 test('after a rejection, every kind of content stays unsent across reloads, until the user decides', async (t) => {
   const { page, sent } = await setUp(t, 'ann', 'bob');
   await stopServer();

@@ -348,6 +348,7 @@ test("an encrypted chat loads its worker and WebAssembly from the edge's origin"
   const { page, problems, left, right } = await visitPair(t, `${lib.base}/ui/index.js`, ['gus', 'hal'], csp);
   await left.locator('#chat-menu').click();
   await pick(left, 'Turn on encryption…');
+  assert.match(await left.locator('#confirm-text').textContent(), /no encryption keys yet.*neither of you can write/);
   await left.locator('#confirm-yes').click();
   for (const side of [left, right]) await side.locator('.event', { hasText: 'end-to-end encrypted' }).waitFor();
   await sendPhoto(left, right);

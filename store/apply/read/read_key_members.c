@@ -50,7 +50,8 @@ void store_read_key_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *
     answer->body_case = MESH__MSG__BODY_KEYS_MEMBERS;
     answer->keys_members = mesh_arena_alloc(arena, sizeof *answer->keys_members);
     mesh__keys_members__init(answer->keys_members);
-    if (chat->epoch != 0) {
+    /* A client checks the other user's keys before it converts a direct chat. Only `keys.query` names users. */
+    if (chat->epoch != 0 || (ask->n_users > 0 && mesh_id_is_direct(ask->chat))) {
         list_members(arena, chat, by, ask, answer->keys_members);
     }
 }

@@ -5,6 +5,7 @@ import { html, nothing } from '../lit.js';
 import { createAndOpen, openChat } from '../open.js';
 import { openConfirm } from '../popup.js';
 import { showError } from '../text.js';
+import { encryptQuestion } from '../../client/view/encrypt_question.js';
 import { t } from '../../client/view/texts.js';
 import { showApproval } from './approval.js';
 import { button } from './dialog.js';
@@ -84,13 +85,10 @@ export class EncryptionUi {
       if (old.role === 'none') client.createDirect(user).catch(() => {});
       return client.encryptChat(old.id);
     };
-    openConfirm(
-      this.#model,
-      { title: t.encryptWith(names.labelOf(user)), text: t.encryptEffect, action: t.turnOn },
-      () => {
-        conversions.request({ chat: old.id }, convert).catch((error) => showError(this.#model, error));
-        openChat(this.#model, old.id);
-      },
-    );
+    const question = await encryptQuestion(t, client, { chat: old.id, user, name: names.labelOf(user) });
+    openConfirm(this.#model, question, () => {
+      conversions.request({ chat: old.id }, convert).catch((error) => showError(this.#model, error));
+      openChat(this.#model, old.id);
+    });
   }
 }

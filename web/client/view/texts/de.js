@@ -405,6 +405,8 @@ export default {
   encryptAsk: 'Verschlüsselung aktivieren…',
   encryptWith: (name) => `Deinen Chat mit ${name} verschlüsseln?`,
   encryptEffect: 'Nur ihr beide könnt neue Nachrichten lesen. Das lässt sich nicht rückgängig machen.',
+  encryptRisk: (name) =>
+    `Wenn die App von ${name} nicht verschlüsseln kann, könnt ihr beide hier nicht mehr schreiben.`,
   encryptionPending: 'Die Verschlüsselung wird aktiviert. Neue Nachrichten warten so lange.',
   encryptionNotOn: 'Die Verschlüsselung wurde nicht aktiviert.',
   sendUnencryptedAsk: 'Ohne Verschlüsselung senden?',

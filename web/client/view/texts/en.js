@@ -399,6 +399,8 @@ export default {
   encryptAsk: 'Turn on encryption…',
   encryptWith: (/** @type {string} */ name) => `Encrypt your chat with ${name}?`,
   encryptEffect: 'Only the two of you can read new messages. This can’t be turned off.',
+  encryptRisk: (/** @type {string} */ name) =>
+    `If the app that ${name} uses can’t encrypt, neither of you can write here again.`,
   encryptionPending: 'Turning on encryption. New messages wait until it’s on.',
   encryptionNotOn: 'Encryption wasn’t turned on.',
   sendUnencryptedAsk: 'Send without encryption?',

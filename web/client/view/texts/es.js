@@ -413,6 +413,7 @@ export default {
   encryptAsk: 'Activar el cifrado…',
   encryptWith: (name) => `¿Cifrar tu chat con ${name}?`,
   encryptEffect: 'Solo tú y la otra persona podrán leer los mensajes nuevos. No se puede desactivar.',
+  encryptRisk: (name) => `Si la app de ${name} no admite el cifrado, ninguno de los dos podrá volver a escribir aquí.`,
   encryptionPending: 'Activando el cifrado. Los mensajes nuevos esperarán hasta entonces.',
   encryptionNotOn: 'No se activó el cifrado.',
   sendUnencryptedAsk: '¿Enviar sin cifrar?',

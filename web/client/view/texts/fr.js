@@ -408,6 +408,8 @@ export default {
   encryptAsk: 'Activer le chiffrement…',
   encryptWith: (name) => `Chiffrer votre discussion avec ${name}\u00a0?`,
   encryptEffect: 'Vous deux seulement pourrez lire les nouveaux messages. Ce choix est définitif.',
+  encryptRisk: (name) =>
+    `Si l’application de ${name} ne gère pas le chiffrement, aucun de vous deux ne pourra plus écrire ici.`,
   encryptionPending: 'Activation du chiffrement. Les nouveaux messages sont mis en attente.',
   encryptionNotOn: 'Le chiffrement n’a pas été activé.',
   sendUnencryptedAsk: 'Envoyer sans chiffrement\u00a0?',

@@ -389,6 +389,7 @@ export default {
   encryptAsk: '暗号化をオンにする…',
   encryptWith: (name) => `${name}とのチャットを暗号化しますか？`,
   encryptEffect: '新しいメッセージは2人だけが読めるようになります。オフに戻すことはできません。',
+  encryptRisk: (name) => `${name}のアプリが暗号化に対応していない場合、2人ともこのチャットに書き込めなくなります。`,
   encryptionPending: '暗号化をオンにしています。新しいメッセージは完了後に送信されます。',
   encryptionNotOn: '暗号化はオンになりませんでした。',
   sendUnencryptedAsk: '暗号化せずに送信しますか？',

@@ -401,6 +401,7 @@ export default {
   encryptAsk: 'Ativar criptografia…',
   encryptWith: (name) => `Criptografar sua conversa com ${name}?`,
   encryptEffect: 'Só vocês dois poderão ler as novas mensagens. Não é possível desativar.',
+  encryptRisk: (name) => `Se o app de ${name} não tiver criptografia, nenhum de vocês poderá escrever aqui novamente.`,
   encryptionPending: 'Ativando a criptografia. As novas mensagens aguardam até lá.',
   encryptionNotOn: 'A criptografia não foi ativada.',
   sendUnencryptedAsk: 'Enviar sem criptografia?',

@@ -375,6 +375,7 @@ export default {
   encryptAsk: '开启加密…',
   encryptWith: (name) => `加密你与${name}的聊天？`,
   encryptEffect: '只有你们两人能阅读新消息。开启后无法关闭。',
+  encryptRisk: (name) => `如果${name}的应用不支持加密，你们都将无法再在此发送消息。`,
   encryptionPending: '正在开启加密。新消息将在开启后发送。',
   encryptionNotOn: '加密未能开启。',
   sendUnencryptedAsk: '不加密直接发送？',

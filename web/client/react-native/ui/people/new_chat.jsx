@@ -1,3 +1,4 @@
+import { encryptQuestion } from '../../../view/encrypt_question.js';
 import { Screen, ScreenHeader } from '../base/screen.jsx';
 import { useParts, useTexts } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
@@ -45,8 +46,10 @@ function NewEncryptedChat({ onCreated }) {
     const old = client.directWith(user);
     if (old?.encrypted && old.role !== 'none') return onCreated(old.id);
     const isPlain = old && !old.encrypted;
-    const question = { title: t.encryptWith(names.labelOf(user)), text: t.encryptEffect, action: t.turnOn };
-    if (isPlain && !(await overlay.confirm(question))) return;
+    if (isPlain) {
+      const question = await encryptQuestion(t, client, { chat: old.id, user, name: names.labelOf(user) });
+      if (!(await overlay.confirm(question))) return;
+    }
     if (!client.connection.live) overlay.notify(t.beginsLater);
     // Both requests are queued at once, so that no message can get between them.
     const [, { chat }] = await Promise.all([
