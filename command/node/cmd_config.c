@@ -176,6 +176,7 @@ static int check(const mesh_conf *conf, const char *path)
     mesh_regions_warn(conf, print_warning, (void *)(uintptr_t)path);
     mesh_family_limits_check(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_streams(conf, print_warning, (void *)(uintptr_t)path);
+    mesh_conf_check_encryption(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_downgrade(conf, mesh_conf_new_settings, print_note, NULL);
     if (n > 0) {
         return 1;

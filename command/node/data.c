@@ -195,7 +195,7 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
         }
         mesh_buf_printf(&text, "edge\n    port = %d\n    token_key_file = \"token.key\"\n", plan->port);
         if (plan->one_process && !plan->restored) {
-            mesh_buf_puts(&text, "    encrypt_chats = anyone\n");
+            mesh_buf_puts(&text, "    encrypt_chats = unmoderated\n");
         }
         if (plan->layout != NULL) {
             mesh_buf_printf(&text, "    host = \"%s\"\n    web_dir = \"/usr/share/parley/web\"\n",

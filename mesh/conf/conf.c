@@ -97,8 +97,11 @@ static bool level_valid(const char *text)
            strcmp(text, "error") == 0;
 }
 
-const char *mesh_conf_choice_word(mesh_setting_type type, bool value)
+const char *mesh_conf_choice_word(mesh_setting_type type, int64_t value)
 {
+    if (type == MESH_SETTING_ENCRYPTS) {
+        return value == MESH_CONF_UNMODERATED ? "unmoderated" : mesh_conf_choice_word(MESH_SETTING_CREATORS, value);
+    }
     return type == MESH_SETTING_SWITCH      ? (value ? "on" : "off")
            : type == MESH_SETTING_USERS     ? (value ? "known" : "any")
            : type == MESH_SETTING_CREATORS  ? (value ? "backend" : "anyone")
@@ -108,9 +111,14 @@ const char *mesh_conf_choice_word(mesh_setting_type type, bool value)
 
 bool mesh_conf_choice_parse(mesh_setting_type type, const char *text, int64_t *number)
 {
-    const char *one = mesh_conf_choice_word(type, true), *zero = mesh_conf_choice_word(type, false);
-    *number = one != NULL && strcmp(text, one) == 0;
-    return *number != 0 || (zero != NULL && strcmp(text, zero) == 0);
+    for (int64_t value = 0; value <= MESH_CONF_UNMODERATED; value++) {
+        const char *word = mesh_conf_choice_word(type, value);
+        if (word != NULL && strcmp(text, word) == 0) {
+            *number = value;
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool value_valid(const mesh_setting *setting, const char *text, int64_t *number)
@@ -138,6 +146,7 @@ static bool value_valid(const mesh_setting *setting, const char *text, int64_t *
     case MESH_SETTING_SWITCH:
     case MESH_SETTING_USERS:
     case MESH_SETTING_CREATORS:
+    case MESH_SETTING_ENCRYPTS:
     case MESH_SETTING_REACTIONS:
         return mesh_conf_choice_parse(setting->type, text, number);
     case MESH_SETTING_ACCOUNTS:

@@ -88,6 +88,7 @@ typedef enum mesh_setting_type {
     MESH_SETTING_SWITCH,    /* on (1) or off (0) */
     MESH_SETTING_USERS,     /* known (1) or any (0) */
     MESH_SETTING_CREATORS,  /* backend (1) or anyone (0) */
+    MESH_SETTING_ENCRYPTS,  /* backend (1), anyone (0) or unmoderated (2) */
     MESH_SETTING_REACTIONS, /* emoji (1) or any (0) */
     MESH_SETTING_ACCOUNTS   /* off (0), on (1) or known (2) */
 } mesh_setting_type;
@@ -230,6 +231,8 @@ void mesh_conf_check_downgrade(const mesh_conf *conf, const char *const *new_set
                                void *arg);
 /* Warns about each tenant whose users can stream a text that its message webhook never receives. */
 void mesh_conf_check_streams(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);
+/* Warns about each webhook that `encrypt_chats = anyone` lets users bypass. */
+void mesh_conf_check_encryption(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);
 /* Reports misspelled settings (such as PARLEY_EDGE_PROT) in an environ-style list. Returns their number. */
 size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *problem, void *arg);
 

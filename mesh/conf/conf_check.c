@@ -525,6 +525,9 @@ void mesh_conf_check_downgrade(const mesh_conf *conf, const char *const *new_set
         }
         mesh_conf_tenants_overriding(conf, *name, report_new_setting, &to);
     }
+    if (mesh_conf_encryption_uses_unmoderated(conf)) {
+        report_new_setting(&to, "`encrypt_chats = unmoderated`");
+    }
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         if ((mesh_conf_hook(conf, i)->events & MESH_HOOK_VERSIONS) != 0) {
             report_new_setting(&to, "the webhook event `versions`");

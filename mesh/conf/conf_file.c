@@ -145,6 +145,8 @@ static mesh_err set(load *l, const mesh_setting *setting, const char *where, con
         return reject(l, "%s: '%s' must be any or known", where, value);
     case MESH_SETTING_CREATORS:
         return reject(l, "%s: '%s' must be anyone or backend", where, value);
+    case MESH_SETTING_ENCRYPTS:
+        return reject(l, "%s: '%s' must be anyone, unmoderated or backend", where, value);
     case MESH_SETTING_REACTIONS:
         return reject(l, "%s: '%s' must be any or emoji", where, value);
     case MESH_SETTING_ACCOUNTS:

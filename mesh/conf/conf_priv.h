@@ -58,15 +58,19 @@ const mesh_retired *mesh_conf_tenants_retired(const char *key);
 
 bool mesh_conf_text_valid(const char *text); /* true if the text can be written as a quoted config value */
 bool mesh_conf_name_valid(const char *name); /* node or tenant name */
-/* Some setting types allow exactly two words, such as "off" (false) and "on" (true). Returns the type's word for
- * `value`, or NULL for any other type. */
-const char *mesh_conf_choice_word(mesh_setting_type type, bool value);
-/* The reverse of mesh_conf_choice_word: sets *number to 0 or 1. Returns false if `text` is not one of the type's
- * words. */
+/* Some setting types allow only a few words, such as "off" (0) and "on" (1). Returns the type's word for `value`, or
+ * NULL for any other type. */
+const char *mesh_conf_choice_word(mesh_setting_type type, int64_t value);
+/* The reverse of mesh_conf_choice_word. Returns false if `text` is not one of the type's words. */
 bool mesh_conf_choice_parse(mesh_setting_type type, const char *text, int64_t *number);
 /* Returns true if cluster.users is explicitly `any`, although cluster.accounts makes it `known`. */
 bool mesh_conf_overrules_users(const mesh_conf *conf);
 bool mesh_conf_url_valid(const char *url); /* http or https, with a host */
+
+#define MESH_CONF_UNMODERATED 2 /* the value of `encrypt_chats = unmoderated` */
+/* Returns a limit's `value` as it applies to `tenant`: `unmoderated` becomes `backend` or `anyone`. */
+int64_t mesh_conf_encryption_resolve(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit, int64_t value);
+bool mesh_conf_encryption_uses_unmoderated(const mesh_conf *conf); /* globally, or in a tenant or plan */
 
 /* Copies the next word of a space-separated setting value to `word` and advances *list_p past it. Returns false at the
  * end of the list. */

@@ -102,8 +102,9 @@ const mesh_setting mesh_conf_settings[] = {
         "their rule."),
     { "edge.create_chats", EDGE, RELOADED, MESH_SETTING_CREATORS, "anyone", 0, 0,
       "Who may create chats, including direct chats: anyone, or only your backend." },
-    { "edge.encrypt_chats", EDGE, RELOADED, MESH_SETTING_CREATORS, "backend", 0, 0,
-      "Who may turn on end-to-end encryption, which bypasses moderation: anyone, or only your backend." },
+    { "edge.encrypt_chats", EDGE, RELOADED, MESH_SETTING_ENCRYPTS, "backend", 0, 0,
+      "Who may turn on end-to-end encryption, which bypasses moderation: anyone, or only your backend. "
+      "`unmoderated` means anyone, except in tenants with a moderation or `versions` webhook." },
     { "edge.stream_messages", EDGE, RELOADED, MESH_SETTING_CREATORS, "backend", 0, 0,
       "Who may send streamed messages: anyone, or only your backend." },
     { "edge.list_chats", EDGE, RELOADED, MESH_SETTING_CREATORS, "anyone", 0, 0,

@@ -214,7 +214,10 @@ int64_t mesh_conf_plan(const mesh_conf *conf, const char *plan, const char *tena
         return MESH_TENANT_UNSET;
     }
     const mesh_tenant_conf *own = find(conf->tenants, conf->n_tenants, tenant);
-    return own == NULL || own->limits[limit] == MESH_TENANT_UNSET ? section->limits[limit] : MESH_TENANT_UNSET;
+    if (own != NULL && own->limits[limit] != MESH_TENANT_UNSET) {
+        return MESH_TENANT_UNSET;
+    }
+    return mesh_conf_encryption_resolve(conf, tenant, limit, section->limits[limit]);
 }
 
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit)
@@ -226,14 +229,14 @@ int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_
             continue;
         }
         if (strcmp(t->name, tenant) == 0) {
-            return t->limits[limit];
+            return mesh_conf_encryption_resolve(conf, tenant, limit, t->limits[limit]);
         }
         if (mesh_tenant_matches(t->name, tenant)) {
             of_family = t->limits[limit];
         }
     }
     bool global = of_family == MESH_TENANT_UNSET && conf->tenant_defaults[limit] != NULL;
-    return global ? conf->tenant_defaults[limit]->number : of_family;
+    return mesh_conf_encryption_resolve(conf, tenant, limit, global ? conf->tenant_defaults[limit]->number : of_family);
 }
 
 int64_t mesh_conf_tenant_of(const mesh_conf *conf, const char *qid, mesh_tenant_limit limit)
@@ -273,7 +276,7 @@ static void dump_sections(const char *heading, const mesh_tenant_conf *sections,
                 continue;
             }
             const mesh_setting *setting = setting_of((mesh_tenant_limit)limit);
-            const char *word = setting != NULL ? mesh_conf_choice_word(setting->type, t->limits[limit] == 1) : NULL;
+            const char *word = setting != NULL ? mesh_conf_choice_word(setting->type, t->limits[limit]) : NULL;
             if (word != NULL) {
                 (void)fprintf(to, "        %s = %s\n", limits[limit].key, word);
             } else {

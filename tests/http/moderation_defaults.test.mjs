@@ -81,6 +81,7 @@ before(async () => {
   writeFileSync(secretFile, randomBytes(32).toString('base64'), { mode: 0o600 });
   const settings = {
     EDGE_RATE: 1000,
+    EDGE_ENCRYPT_CHATS: 'anyone',
     MEDIA_FREE_MIN_MIB: 1,
     PUSH_ALLOW: '127.0.0.0/8',
     HOOK_MOD_URL: `http://127.0.0.1:${hook.address().port}`,

@@ -30,7 +30,8 @@ before(async () => {
     response.end(JSON.stringify(hook.before ? verdict(hook.before) : {}));
   });
   await new Promise((done) => backend.listen(0, '127.0.0.1', done));
-  server = await startServer({ settings: { EDGE_STREAM_MESSAGES: 'anyone', PUSH_ALLOW: '127.0.0.0/8' } });
+  const settings = { EDGE_STREAM_MESSAGES: 'anyone', EDGE_ENCRYPT_CHATS: 'anyone', PUSH_ALLOW: '127.0.0.0/8' };
+  server = await startServer({ settings });
   writeFileSync(join(server.data, 'hook.key'), `whsec_${randomBytes(32).toString('base64')}\n`, { mode: 0o600 });
   const target = `url = "http://127.0.0.1:${backend.address().port}/"\n        secret_file = hook.key`;
   appendFileSync(

@@ -1,10 +1,20 @@
+{{/* The encrypt_chats of a single process. As with `parley serve`, an upgrade keeps the value of the installation, so
+the previous release can still read the config and its backups. A chart that recorded none has written `anyone`. */}}
+{{- define "parley.encryptChats" -}}
+{{- with (lookup "v1" "ConfigMap" .Release.Namespace (include "parley.name" .)).data -}}
+{{ get . "encrypt-chats" | default "anyone" }}
+{{- else -}}
+unmoderated
+{{- end -}}
+{{- end }}
+
 {{/* The settings that .Values.settings can override. */}}
 {{- define "parley.defaults" -}}
 {{- $single := eq .Values.mode "single" -}}
 edge:
   web_dir: /opt/parley/share/parley/web
 {{- if $single }}
-  encrypt_chats: anyone
+  encrypt_chats: {{ include "parley.encryptChats" . }}
 {{- else }}
   api_key_file: /etc/parley/files/api.keys
 {{- end }}

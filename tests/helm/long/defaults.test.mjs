@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { tempDir } from '../../lib/cluster.mjs';
-import { changedSettings } from '../../lib/settings.mjs';
+import { parley, tempDir } from '../../lib/cluster.mjs';
+import { changedSettings, printedSettings } from '../../lib/settings.mjs';
 import { version } from '../../lib/versions.mjs';
 import { chart, tool } from '../chart.mjs';
 
@@ -39,4 +39,11 @@ test('the values override a default, also with off', async () => {
     'store.follow_addressees',
     'media.trash_days',
   ]);
+});
+
+test('a new single process has encrypt_chats = unmoderated, unless the values set it', async () => {
+  const policy = async (values) => printedSettings(parley, 'show', await renderConfig(values))['edge.encrypt_chats'];
+  assert.equal(await policy({ mode: 'single' }), 'unmoderated');
+  assert.equal(await policy({ mode: 'single', settings: { edge: { encrypt_chats: 'anyone' } } }), 'anyone');
+  assert.equal(await policy({ mode: 'cluster' }), 'backend');
 });

@@ -308,6 +308,33 @@ TEST(provider_needs_a_list_unless_one_tenant_is_named)
     assert_non_null(strstr(ineffective(TENANTS("org-*") PROVIDER), "edge.token_jwks_url_tenants: "));
 }
 
+TEST(unmoderated_depends_on_the_webhooks_of_the_tenant_and_gets_a_note_about_downgrades)
+{
+#define HOOK "hook\n    app\n        url = https://app.example/\n        secret_file = k\n        tenant = a\n"
+#define SITE TENANTS("a b") HOOK "        before_default = allow\n"
+#define VALUE "encrypt_chats = unmoderated\n"
+    static const char *const texts[] = {
+        SITE "edge\n    " VALUE,
+        SITE "tenant\n    a\n        " VALUE "    b\n        " VALUE,
+        SITE "plan\n    pro\n        " VALUE,
+    };
+    const mesh_tenant_limit limit = MESH_TENANT_BACKEND_ENCRYPTS;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        mesh_conf *conf = mesh_conf_new();
+        assert_int_equal(load(conf, texts[i]), MESH_OK);
+        const bool by_plan = mesh_conf_has_plan(conf, "pro");
+        assert_int_equal(by_plan ? mesh_conf_plan(conf, "pro", "a", limit) : mesh_conf_tenant(conf, "a", limit), 1);
+        assert_int_equal(by_plan ? mesh_conf_plan(conf, "pro", "b", limit) : mesh_conf_tenant(conf, "b", limit), 0);
+        mesh_buf notes = { 0 };
+        mesh_conf_check_downgrade(conf, mesh_conf_new_settings, keep_note, &notes);
+        mesh_buf_put(&notes, "", 1);
+        assert_non_null(strstr((const char *)notes.data, "remove `encrypt_chats = unmoderated` before a downgrade"));
+        assert_int_equal(mesh_conf_set(conf, "edge.create_chats", "unmoderated"), MESH_MALFORMED);
+        mesh_buf_fini(&notes);
+        mesh_conf_destroy(&conf);
+    }
+}
+
 TEST(each_use_of_a_new_setting_gets_a_note_about_downgrades)
 {
     static const char *const new_settings[] = { "store.group_presence", "store.check_days", NULL };
