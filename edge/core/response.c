@@ -393,7 +393,9 @@ static void put_answer(const edge_ctx *ctx, const Mesh__Msg *msg)
         put_who(ctx, msg->who_list);
         break;
     case MESH__MSG__BODY_STATE_PAGE:
-        edge_state_feed_page(ctx->turn, ctx->core, ctx->session, msg->state_page);
+        if (edge_state_feed_page(ctx->turn, ctx->core, ctx->session, msg->state_page)) {
+            edge_attach_again(ctx->core, ctx->session);
+        }
         break;
     case MESH__MSG__BODY_DONE:
         if (msg->done->stream != NULL) {

@@ -81,6 +81,8 @@ void edge_delivery_live(const mesh_turn *turn, edge_core *core, mesh_peer from, 
             mesh_stats_add(core->stats, EDGE_METRIC_STRAYS, 1);
         } else if (inbox_seq <= s->forwarded) {
             mesh_stats_add(core->stats, EDGE_METRIC_DUPLICATES, 1);
+        } else if (s->awaited_state_seq > 0) {
+            s->has_deferred_entries = true;
         } else if (inbox_seq > s->forwarded + 1) {
             mesh_stats_add(core->stats, EDGE_METRIC_GAPS, 1);
             edge_attach_again(core, s);

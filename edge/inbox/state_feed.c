@@ -101,6 +101,9 @@ void edge_state_feed_attached(const mesh_turn *turn, edge_core *core, edge_sessi
     if (s->state_head > s->state_seq) {
         read_next_page(turn, core, s);
     }
+    if (first && attached->has_blocks && !attached->resync && s->state_read != EDGE_STATE_READ_NONE) {
+        s->awaited_state_seq = s->state_head;
+    }
 }
 
 static void take_news(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StateNews *news)
@@ -141,7 +144,7 @@ void edge_state_feed_head(const mesh_turn *turn, edge_core *core, edge_session *
     }
 }
 
-void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StatePage *page)
+static void take_page(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StatePage *page)
 {
     bool outdated = s->state_read == EDGE_STATE_READ_STALE;
     s->state_read = EDGE_STATE_READ_NONE;
@@ -161,4 +164,14 @@ void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *
     if (wants_state(s) && (page->has_more || s->state_head > s->state_seq)) {
         read_next_page(turn, core, s);
     }
+}
+
+bool edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StatePage *page)
+{
+    take_page(turn, core, s, page);
+    if (s->awaited_state_seq == 0 || (s->state_seq < s->awaited_state_seq && s->state_read != EDGE_STATE_READ_NONE)) {
+        return false;
+    }
+    s->awaited_state_seq = 0;
+    return s->has_deferred_entries && s->attach_state == EDGE_ATTACH_DONE;
 }

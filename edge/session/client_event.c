@@ -457,6 +457,7 @@ static Client__Authors *authors(mesh_arena *arena, const Mesh__Authors *from)
     to->name_by = edge_client_event_bare(from->name);
     to->picture_by = edge_client_event_bare(from->picture);
     to->metadata_by = edge_client_event_bare(from->metadata);
+    to->request_by = edge_client_event_bare(from->request);
     return to;
 }
 

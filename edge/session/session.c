@@ -386,6 +386,7 @@ void edge_session_unanswered(const mesh_turn *turn, edge_core *core, edge_sessio
 {
     if (id == 0) {
         s->state_read = EDGE_STATE_READ_NONE;
+        s->awaited_state_seq = 0; /* unreadable state must not stop the delivery of messages */
     } else {
         edge_session_error(turn, core, s, id, FAULT_UNAVAILABLE, NULL);
     }

@@ -201,9 +201,11 @@ struct edge_session {
     /* The inbox_seq of the entry that this session was missing at the router's last periodic report, or 0. If that
      * entry is still missing at the next report, the session attaches again. */
     uint64_t missing_seq;
-    uint64_t state_seq;  /* last state change sent to the client: edge/inbox/state_feed.h */
-    uint64_t state_head; /* latest state change that the edge knows to exist */
+    uint64_t state_seq;         /* last state change sent to the client: edge/inbox/state_feed.h */
+    uint64_t state_head;        /* latest state change that the edge knows to exist */
+    uint64_t awaited_state_seq; /* inbox entries wait until state_seq has reached it; 0 if they do not wait */
     edge_state_read state_read;
+    bool has_deferred_entries; /* an entry was dropped during that wait */
     /* The user hides their last seen time, and therefore cannot see other users' last seen times. */
     bool hides_last_seen;
     /* The position in the state feed at which `hides_last_seen` was last set. Changes up to this position are

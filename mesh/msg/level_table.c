@@ -41,6 +41,12 @@ const mesh_level_rule mesh_level_table[] = {
     { &mesh__chat_end__descriptor, "vacated_by", 0, "handover", 0 },
     { &mesh__inbox_end__descriptor, "erasure", 0, "handover", 0 },
     { &mesh__inbox_end__descriptor, "has_owner", 0, "handover", 0 },
+    { &mesh__attached__descriptor, "has_blocks", 0, "has_blocks", 0 },
+    { &mesh__head_ask__descriptor, "request_by", 0, "request_by", 0 },
+    { &mesh__authors__descriptor, "request", 0, "request_by", 0 },
+    { &mesh__listed_chat__descriptor, "name_by", 0, "blocked_rooms", 0 },
+    { &mesh__directory_scan__descriptor, "reader", STORE_GROUP_LEVEL_V2_1, "blocked_rooms", 0 },
+    { &mesh__thread_state__descriptor, "replies", STORE_GROUP_LEVEL_V2_1, "blocked_replies", 0 },
     { &mesh__ban_set__descriptor, "ban_id", STORE_GROUP_LEVEL_V2_1, "ban_id", 0 },
     { 0 },
 };

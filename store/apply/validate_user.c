@@ -236,9 +236,22 @@ bool store_validate_unread_ask(const Mesh__Msg *msg)
     return keyed_user(msg->key, msg->unread_ask->user);
 }
 
+static bool check_reader_step(const char *key, const Mesh__DirectoryScan *m)
+{
+    bool valid =
+        keyed_user(key, m->reader) && m->limit <= MESH_CHAT_LIST_MAX && m->n_users == 0 && m->n_chats <= m->limit;
+    for (size_t i = 0; i < m->n_chats && valid; i++) {
+        valid = m->chats[i]->name_by[0] == '\0' || mesh_qid_valid(m->chats[i]->name_by);
+    }
+    return valid;
+}
+
 bool store_validate_directory_scan(const Mesh__Msg *msg)
 {
     const Mesh__DirectoryScan *m = msg->directory_scan;
+    if (m->reader[0] != '\0') {
+        return check_reader_step(msg->key, m);
+    }
     size_t size = strlen(m->tenant);
     return mesh_qid_valid(msg->key) && size == (size_t)(mesh_qid_bare(msg->key) - msg->key) &&
            strncmp(msg->key, m->tenant, size) == 0 && m->slot < MESH_SLOTS &&

@@ -56,6 +56,20 @@ test("a user finds and joins only the tenant's listed rooms, and sees no private
   assert.equal((await bob.join({ chat: 'cafe' })).rules.listed, 'on');
 });
 
+test('a room is hidden from the users who have blocked the author of its name', async (t) => {
+  const { backend, enter, create } = site(t, 'org-block');
+  await create('insult', LISTED, { channel: true });
+  await create('renamed', LISTED, { members: ['cat'] });
+  await backend.call('chat.role', { as: 'ann', chat: 'renamed', user: 'cat', role: 'admin' });
+  await backend.call('chat.update', { as: 'cat', chat: 'renamed', name: 'Chess' });
+  const bob = await enter('bob');
+  await bob.block('ann');
+  assert.deepEqual((await findRooms(bob)).rooms, [{ chat: 'renamed', kind: 'group', name: 'Chess', memberCount: 2 }]);
+  assert.deepEqual(await found(await enter('dan')), ['renamed', 'insult']);
+  await bob.block('ann', false);
+  assert.deepEqual(await found(bob), ['renamed', 'insult']);
+});
+
 test('a room has the member count that its members see, which omits the app user', async (t) => {
   const { backend, enter } = site(t, 'org-app');
   await backend.call('chat.create', { chat: 'lobby', name: 'Lobby', members: ['ann'] });

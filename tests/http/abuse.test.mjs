@@ -40,6 +40,12 @@ const awaitSummary = (user, chat, check = () => true) =>
     return found && check(found) && found;
   });
 
+/** Returns the user's only followed thread, once it has the reply `seq`. */
+const threadAfter = (user, seq) =>
+  server.until(`${user} has the reply ${seq}`, async () =>
+    (await call(user, 'threads', {})).threads?.find(({ last_seq }) => last_seq >= seq),
+  );
+
 before(async () => {
   gateway = await Gateway.open(() => ({ status: 200 }));
   backend = createServer(async (request, response) => {
@@ -112,6 +118,22 @@ describe('a block', { concurrency: true }, () => {
       assert.equal(await rang(chat), false);
     });
 
+    test(`leaves it clear who has sent the request for a ${kind}`, async () => {
+      const [kim, lou, ann] = users('kim', 'lou', 'ann');
+      await call(kim, 'settings', { requests: true });
+      const { chat } = await call(lou, 'chat.create', { name: 'Club', channel, members: [ann] });
+      await call(lou, 'chat.role', { chat, user: ann, role: 'admin' });
+      for (const adder of [ann, lou]) {
+        await call(adder, 'chat.add', { chat, members: [kim] });
+        const { authors } = await awaitSummary(kim, chat, ({ request }) => request);
+        assert.deepEqual(authors, { name_by: lou, request_by: adder });
+        assert.deepEqual((await call(kim, 'heads', { chats: [chat] })).chats[0].authors, authors);
+        await call(kim, 'chat.answer', { chat, verdict: 'decline' });
+        await server.until('the request is gone', async () => !(await summary(kim, chat))?.request);
+        assert.equal((await summary(kim, chat))?.authors?.request_by, undefined);
+      }
+    });
+
     for (const isBlocked of [true, false]) {
       test(`${isBlocked ? 'silences' : 'is needed to silence'} mentions and replies in a shared ${kind}`, async () => {
         const [kim, lou, ann] = users('kim', 'lou', 'ann');
@@ -128,7 +150,8 @@ describe('a block', { concurrency: true }, () => {
           mentions: [kim],
         });
         await call(lou, 'send', { chat, body: 'in the room', mentions: [kim] });
-        await server.until('the reply has arrived', async () => (await call(kim, 'threads', {})).threads?.[0]?.unread);
+        const thread = await threadAfter(kim, root.seq + 1);
+        assert.deepEqual([thread.unread ?? 0, thread.mentions ?? 0], isBlocked ? [0, 0] : [1, 1]);
         await server.until('the post has arrived', async () => (await call(kim, 'unread', {})).unread > 0);
         assert.equal((await summary(kim, chat)).mentions ?? 0, isBlocked ? 0 : 1);
         if (isBlocked) assert.equal(await rang(chat), false);
@@ -136,6 +159,27 @@ describe('a block', { concurrency: true }, () => {
       });
     }
   }
+
+  test("keeps the user's replies out of a thread's counts, also after an edit and among other replies", async () => {
+    const [kim, lou, ann] = users('kim', 'lou', 'ann');
+    await call(kim, 'block', { user: lou });
+    const { chat } = await call(ann, 'chat.create', { members: [kim, lou] });
+    const root = await call(ann, 'send', { chat, body: 'a question' });
+    const reply = async (user, mentions) =>
+      (await call(user, 'send', { chat, body: 'a reply', reply_to: root.seq, thread_only: true, mentions })).seq;
+    const countsAfter = async (seq) => {
+      const { unread = 0, mentions = 0 } = await threadAfter(kim, seq);
+      const { threads = 0, thread_mentions = 0 } = await call(kim, 'unread', {});
+      return [unread, mentions, threads, thread_mentions];
+    };
+    await reply(lou, [kim]);
+    const plain = await reply(lou, []);
+    assert.deepEqual(await countsAfter(plain), [0, 0, 0, 0]);
+    await call(lou, 'message.edit', { chat, seq: plain, body: 'an insult', mentions: [kim] });
+    assert.deepEqual(await countsAfter(await reply(ann, [])), [1, 0, 1, 0]);
+    await reply(ann, [kim]);
+    assert.deepEqual(await countsAfter(await reply(lou, [kim])), [2, 1, 1, 1]);
+  });
 
   /** Kim subscribes to a channel in which Lou, whom she has blocked, may post. */
   async function sharedChannel() {

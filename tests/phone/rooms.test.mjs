@@ -88,3 +88,14 @@ test('a user finds a room after an outage, joins a group, and reads a public cha
   await phone.see(message('Headline'));
   await phone.see(button('Join channel'));
 });
+
+test('the directory omits a room that a blocked user has named', async (t) => {
+  const mal = await enter('mal');
+  await setListed(mal, (await mal.createChannel('Insult')).chat, true);
+  await setListed(bob, (await bob.createChannel('Insects')).chat, true);
+  await (await enter('kim')).block('mal');
+  const { phone } = await open(t, 'kim', { screen: 'NewChat', features });
+  await tapSettled(phone, BROWSE);
+  await phone.see(/Insects/);
+  assert.doesNotMatch(phone.dump(), /Insult/);
+});

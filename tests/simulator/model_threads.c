@@ -124,8 +124,18 @@ static void apply_clear(const model *m, const model_chat *chat, size_t user, uin
     }
 }
 
+/* The replies of blocked users do not count. They do below level 17, or if a slot move has made the user's shard ask
+ * the chat instead of applying a notice, so the model accepts the connected device's counts up to `blocked` more. */
+static void allow_blocked(const Client__ThreadState *shown, const Client__ThreadState *blocked,
+                          Client__ThreadState *due)
+{
+    due->unread = (uint32_t)mesh_min(mesh_max(shown->unread, due->unread), due->unread + blocked->unread);
+    due->mentions = (uint32_t)mesh_min(mesh_max(shown->mentions, due->mentions), due->mentions + blocked->mentions);
+}
+
 static Client__ThreadState thread_due(const model *m, const model_chat *chat, size_t user, uint64_t root)
 {
+    Client__ThreadState blocked = CLIENT__THREAD_STATE__INIT;
     Client__ThreadState due = follow_by_replies(m, chat, user, root);
     apply_requests(m, chat, user, root, &due);
     apply_clear(m, chat, user, root, &due);
@@ -135,10 +145,12 @@ static Client__ThreadState thread_due(const model *m, const model_chat *chat, si
     for (uint64_t seq = due.last_seq; seq > due.read_seq; seq--) {
         const model_entry *e = &chat->entries[seq];
         if (is_counted(chat, seq, root) && !e->deleted_seq && !(e->hidden & MODEL_BIT(user))) {
-            due.unread++;
-            due.mentions += (e->mentions & MODEL_BIT(user)) && e->sender != user;
+            Client__ThreadState *counts = m->blocked[user] & MODEL_BIT(e->sender) ? &blocked : &due;
+            counts->unread++;
+            counts->mentions += (e->mentions & MODEL_BIT(user)) && e->sender != user;
         }
     }
+    allow_blocked(sim_thread(m->connected[user], chat->id, root), &blocked, &due);
     return due;
 }
 

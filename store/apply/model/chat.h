@@ -19,6 +19,10 @@
 #include "mesh/wire/wire.h"
 #include "store/apply/model/rows.h"
 
+/* Only this many of a thread's newest replies can be unread. Danger: this value affects how log entries are applied. To
+ * change it, follow rule 6 in proto/README.md. */
+#define STORE_FOLLOWERS_REPLIES 100
+
 /* Danger: these two limits and MESH_GROUP_MAX affect how log entries are applied. A release with other values would
  * produce different rows from the same log, and one with lower values would treat valid rows as corrupt. To change one,
  * follow rule 6 in proto/README.md. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/base/num.h"
+#include "store/apply/predict/predict_member.h"
 #include "store/apply/predict/predict_user.h"
 #include "store/apply/read/read_directory.h"
 #include "store/apply/read/read_tenant_names.h"
@@ -153,8 +154,21 @@ static bool is_index_warm(const walk *w)
     return store_prediction_await(w->p, store_prediction_range(w->p, &prefix, &from, w->step.slots_max + 1));
 }
 
+static void reader_blocks(store_prediction *p, const Mesh__DirectoryScan *scan)
+{
+    const store_user *user = store_prediction_user(p, scan->reader);
+    for (size_t i = 0; user != NULL && i < scan->n_chats; i++) {
+        p->author = scan->chats[i]->name_by;
+        store_predict_member_block(p, user);
+    }
+}
+
 void store_predict_directory_scan(store_prediction *p, const Mesh__Msg *msg)
 {
+    if (msg->directory_scan->reader[0] != '\0') {
+        reader_blocks(p, msg->directory_scan);
+        return;
+    }
     walk w = { .p = p, .ids = store_omap_new(p->fsm->applied) };
     store_read_directory_init(&w.step, p->fsm, msg->directory_scan);
     if (w.step.can_match && (!p->fsm->has_tenant_index || is_index_warm(&w))) {

@@ -216,7 +216,8 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     }
     const Store__SubscriberRow *row = member->subscriber ? store_subscriber_get(fsm, arena, chat, member->user) : NULL;
     summary->notify = row != NULL ? store_notices_setting(chat, row) : MESH__NOTIFY__NOTIFY_NONE;
-    summary->authors = store_authors_describe(chat, summary, arena);
+    const char *request_by = store_member_present(member) ? ask->request_by : "";
+    summary->authors = store_authors_describe(chat, summary, request_by, arena);
     summary->channel = chat->channel;
     summary->encrypted = chat->epoch != 0;
     summary->role = member->admin ? MESH__ROLE__ROLE_NONE : member->role;

@@ -138,6 +138,7 @@ static bool fill_ask(store_fsm *fsm, mesh_arena *arena, const store_user *user, 
     chat->position = err == MESH_OK ? store_unread_position(&row, NULL) : 0;
     chat->mentions = err == MESH_OK ? store_mentions_count(&row) : 0;
     chat->request = err == MESH_OK && row.request % 2 == 1;
+    chat->request_by = row.request_by;
     chat->imported_ms = store_import_order_ms(&row);
     return err == MESH_OK;
 }

@@ -14,6 +14,7 @@
 #include "store/apply/tenant/tenant_index.h"
 #include "store/apply/tenant/tenant_rows.h"
 #include "store/apply/user/account.h"
+#include "store/apply/user/state/block_policy.h"
 #include "store/apply/webhooks/webhook_versions.h"
 #include "store/kv/leveldb/kv_warm.h"
 
@@ -217,6 +218,7 @@ static mesh_err add_listed(scanner *s, const char *id)
         return err;
     }
     Mesh__ListedChat *listed = add_public_fields(s, id, row);
+    listed->name_by = row->name_author;
     /* Only the member rows identify the app users. A bad one must not fail the page, which then counts them. */
     store_chat *chat;
     if (store_chats_get(s->fsm->chats, id, &chat) == MESH_OK) {
@@ -396,11 +398,10 @@ static Mesh__DirectoryScan *begin_response(mesh_arena *arena, const Mesh__Direct
     return scan;
 }
 
-void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+static mesh_err scan_step(store_fsm *fsm, mesh_arena *arena, const Mesh__DirectoryScan *ask, Mesh__DirectoryScan *scan)
 {
-    Mesh__DirectoryScan *scan = begin_response(arena, msg->directory_scan);
     scanner s = { .fsm = fsm, .arena = arena, .scan = scan };
-    store_read_directory_init(&s.step, fsm, msg->directory_scan);
+    store_read_directory_init(&s.step, fsm, ask);
     for (size_t i = 0; s.step.tables[i] != '\0'; i++) {
         s.iters[i] = store_scan_table(fsm->kv, s.step.tables[i]);
     }
@@ -414,6 +415,33 @@ void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *ms
         err = store_scan_close(&s.iters[i], err);
     }
     store_read_directory_fini(&s.step);
+    return err;
+}
+
+/* Removes the chats whose name comes from a user whom scan->reader has blocked. */
+static mesh_err omit_blocked(store_fsm *fsm, mesh_arena *arena, Mesh__DirectoryScan *scan)
+{
+    store_user *user;
+    mesh_err err = store_users_get(fsm->users, scan->reader, &user);
+    size_t n = 0;
+    for (size_t i = 0; i < scan->n_chats && err == MESH_OK; i++) {
+        bool is_blocked = false;
+        if (scan->chats[i]->name_by[0] != '\0') {
+            err = store_block_policy_read(fsm, arena, user, scan->chats[i]->name_by, &is_blocked);
+        }
+        if (!is_blocked) {
+            scan->chats[n++] = scan->chats[i];
+        }
+    }
+    scan->n_chats = n;
+    return err;
+}
+
+void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__DirectoryScan *ask = msg->directory_scan;
+    Mesh__DirectoryScan *scan = begin_response(arena, ask);
+    const mesh_err err = ask->reader[0] != '\0' ? omit_blocked(fsm, arena, scan) : scan_step(fsm, arena, ask, scan);
     if (err != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;

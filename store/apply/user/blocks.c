@@ -98,6 +98,9 @@ static void answer(store_fsm *fsm, store_user *user, const char *chat, Store__Us
             store_presence_notify_router(fsm, user->id, true);
         }
     }
+    if (standing == STORE_STANDING_LEFT) {
+        position->request_by = (char *)(uintptr_t) "";
+    }
     if (position->standing != (uint32_t)standing) {
         update_feed(fsm, user, chat, false, standing == STORE_STANDING_LEFT && mesh_id_is_direct(chat));
         set_standing(fsm, user, position, standing);
@@ -172,6 +175,9 @@ static void ask(store_fsm *fsm, store_user *user, const char *chat, adder by, St
     const bool is_request = !is_odd(position->request) && needs_acceptance(fsm, user, by);
     set_standing(fsm, user, position, by.assigned ? STORE_STANDING_ASSIGNED : STORE_STANDING_ASKED);
     if (is_request) {
+        if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && !mesh_id_is_direct(chat)) {
+            position->request_by = mesh_arena_strdup(fsm->arena, by.id);
+        }
         notify_request(fsm, user, chat, ++position->request);
         update_feed(fsm, user, chat, true, false);
         user->has_no_requests = false;

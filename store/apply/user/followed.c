@@ -9,6 +9,7 @@
 #include "store/apply/notice/notice.h"
 #include "store/apply/retention/trusted_time.h"
 #include "store/apply/user/apply_inbox.h"
+#include "store/apply/user/blocked_replies.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/state/block_policy.h"
 
@@ -174,6 +175,7 @@ static Mesh__Entry *announce(store_fsm *fsm, store_user *user, Mesh__ThreadState
     }
     state.chat = row->name; /* empty */
     state.version = state.alert_inbox_seq = 0;
+    state.replies = NULL;
     row->thread_state = mesh_arena_alloc_uninit(fsm->arena, sizeof state);
     *row->thread_state = state;
     return store_inbox_append_notice(fsm, user, row) ? row : NULL;
@@ -299,6 +301,15 @@ static void check_cleared(store_fsm *fsm, const store_user *user, const Mesh__Th
     }
 }
 
+/* A newer notice has overtaken this one, and has counted its reply, whose sender may be blocked. */
+static Mesh__Entry *apply_late(store_fsm *fsm, store_user *user, const Mesh__ThreadState *old, const Mesh__Marks *marks)
+{
+    Mesh__ThreadState row = *old;
+    const bool has_changed = row.replies != NULL && store_block_policy_silences(fsm, user, marks->author) &&
+                             store_blocked_replies_discount_late(fsm, marks->thread_state, &row);
+    return has_changed ? put_row(fsm, user, old, row) : NULL;
+}
+
 Mesh__Entry *store_followed_apply_notice(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
 {
     Mesh__ThreadState state = *marks->thread_state;
@@ -314,7 +325,7 @@ Mesh__Entry *store_followed_apply_notice(store_fsm *fsm, store_user *user, const
     }
     const Mesh__ThreadState *old = store_followed_get(fsm, fsm->arena, user, state.chat, state.thread);
     if (old != NULL && old->version >= state.version) {
-        return NULL;
+        return apply_late(fsm, user, old, marks);
     }
     if (!state.following) {
         if (old != NULL) {
@@ -327,8 +338,14 @@ Mesh__Entry *store_followed_apply_notice(store_fsm *fsm, store_user *user, const
         /* The notice may be older than the end of this follow, or only than the end of another. The chat knows. */
         ask_chat(fsm, user, &state, MESH__THREAD_OP__THREAD_CHECK);
     } else {
-        if (store_block_policy_silences(fsm, user, marks->author)) {
+        const bool is_blocked = store_block_policy_silences(fsm, user, marks->author);
+        if (is_blocked) {
             state.alert_id = 0;
+        }
+        if (user->blocked_ever > 0) {
+            store_blocked_replies_discount(fsm, old, is_blocked, &state);
+        } else {
+            state.replies = NULL;
         }
         return put_row(fsm, user, old, state);
     }

@@ -121,7 +121,7 @@ static uint64_t cleared_seq_of(const thread *t, const follower *f)
     return member != NULL ? member->cleared_seq : 0;
 }
 
-static void send_state(thread *t, const follower *f)
+static void send_state(thread *t, follower *f)
 {
     Mesh__ThreadState state = MESH__THREAD_STATE__INIT;
     state.thread = t->root;
@@ -136,7 +136,20 @@ static void send_state(thread *t, const follower *f)
     Mesh__Marks marks = notice_of(t->chat->id, f->user, &state);
     size_t alert = place_of(t, t->row.alert_seq);
     const bool is_own = t->fsm->level >= STORE_GROUP_LEVEL_V2 && strcmp(t->row.alert_by, f->user) == 0;
-    if (set_has(&f->unread, alert) && !is_own) {
+    Mesh__ThreadReplies replies = MESH__THREAD_REPLIES__INIT;
+    if (t->fsm->level >= STORE_GROUP_LEVEL_V2_1 && state.unread > 0) {
+        replies.total = t->row.replies;
+        replies.unread = set_bytes(&f->unread);
+        replies.mentions = set_bytes(&f->mentions);
+        replies.is_new = t->reply != NULL;
+        state.replies = &replies;
+    }
+    if (replies.is_new) {
+        marks.author = t->reply->sender;
+    }
+    /* A notice has one author, so that of a new stream does not repeat the alert of another user's reply. */
+    const bool has_other_author = replies.is_new && strcmp(t->row.alert_by, marks.author) != 0;
+    if (set_has(&f->unread, alert) && !is_own && !has_other_author) {
         state.alert_id = t->row.alert_id;
         state.alert_seq = t->row.alert_seq;
         state.alert_mentions = set_has(&f->mentions, alert);

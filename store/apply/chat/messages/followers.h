@@ -11,7 +11,6 @@
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define STORE_FOLLOWERS_MAX 200      /* per thread; a further one replaces the one with the lowest priority */
-#define STORE_FOLLOWERS_REPLIES 100  /* only this many of a thread's newest replies can be unread */
 #define STORE_FOLLOWERS_DECLINED 100 /* unfollows before a first reply that a chat remembers for each user */
 
 /* Returns true if `message` is a reply, and this log entry has no room for the notices that storing or changing it

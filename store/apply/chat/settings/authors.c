@@ -33,7 +33,8 @@ void store_authors_stamp(const store_chat *chat, Mesh__Entry *entry, mesh_arena 
     entry->name_author = author_of(chat, STORE_CHAT_NAME, ends, arena);
 }
 
-Mesh__Authors *store_authors_describe(const store_chat *chat, const Mesh__Summary *summary, mesh_arena *arena)
+Mesh__Authors *store_authors_describe(const store_chat *chat, const Mesh__Summary *summary, const char *request_by,
+                                      mesh_arena *arena)
 {
     /* A former member sees an earlier name, and must not learn who has renamed the chat since. */
     const bool has_name = summary->name[0] != '\0' && strcmp(summary->name, chat->name) == 0;
@@ -45,5 +46,7 @@ Mesh__Authors *store_authors_describe(const store_chat *chat, const Mesh__Summar
     }
     authors->picture = author_of(chat, STORE_CHAT_PICTURE, summary->picture != NULL, arena);
     authors->metadata = author_of(chat, STORE_CHAT_METADATA, summary->metadata[0] != '\0', arena);
-    return authors->name[0] != '\0' || authors->picture[0] != '\0' || authors->metadata[0] != '\0' ? authors : NULL;
+    authors->request = mesh_arena_strdup(arena, request_by);
+    const bool has_detail = authors->name[0] != '\0' || authors->picture[0] != '\0' || authors->metadata[0] != '\0';
+    return has_detail || request_by[0] != '\0' ? authors : NULL;
 }

@@ -12,7 +12,9 @@ void store_authors_set(const store_fsm *fsm, store_chat *chat, store_chat_detail
 void store_authors_erase(store_fsm *fsm, store_chat *chat, const char *user);
 /* If the entry ends a membership, records in it who set the name that the former member keeps seeing. */
 void store_authors_stamp(const store_chat *chat, Mesh__Entry *entry, mesh_arena *arena);
-/* Returns the authors of the details that `summary` has, or NULL if none is known. Allocates from `arena`. */
-Mesh__Authors *store_authors_describe(const store_chat *chat, const Mesh__Summary *summary, mesh_arena *arena);
+/* Returns the authors of the details that `summary` has and of the reader's message request (HeadAsk.request_by), or
+ * NULL if none is known. Allocates from `arena`. */
+Mesh__Authors *store_authors_describe(const store_chat *chat, const Mesh__Summary *summary, const char *request_by,
+                                      mesh_arena *arena);
 
 #endif

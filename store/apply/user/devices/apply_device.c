@@ -235,6 +235,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     attached->state_head = state_head;
     attached->hides_last_seen = hides;
     attached->guest_by_backend = user->guest_by_backend;
+    attached->has_blocks = user->blocked_ever > 0;
     answer->body_case = MESH__MSG__BODY_ATTACHED;
     answer->attached = attached;
     mesh_stats_add(fsm->stats, STORE_M_ATTACHES, 1);

@@ -2,6 +2,7 @@
  *
  * - A chat to which a blocked user adds the user is a message request (store/apply/user/blocks.h).
  * - A blocked user's message causes no push notification, no mention and no `undelivered` event.
+ * - A blocked user's reply does not count in a followed thread (store/apply/user/blocked_replies.h).
  * - A chat from an API key's own user is no message request.
  *
  * The user's shard decides, because it has the block list. The chat's shard shows the same as without a block, so

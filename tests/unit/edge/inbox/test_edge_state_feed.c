@@ -114,6 +114,46 @@ EDGE_TEST(update_without_a_gap_is_forwarded)
     assert_int_equal(edge_metric(w, "parley_edge_state_old_total"), 1);
 }
 
+/* Logs in alice, who has blocked a user. Her device lacks the inbox entry 11 and the state changes 5 and 6. */
+static edge_session_id return_with_blocks(world *w)
+{
+    edge_session_id id = open_socket(w, EDGE_JSON, w->token);
+    send_json(w, id,
+              "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"," FEATURES ",\"cursor\":{\"era\":\"" ERA_TEXT
+              "\",\"inbox_seq\":10,\"state_seq\":4}}");
+    attached(w, ROUTER1, (attached_as){ .head = 11, .after = 10, .state_head = 6, .has_blocks = true });
+    read_output(w, id);
+    return id;
+}
+
+EDGE_TEST(entries_wait_for_the_missed_state_of_a_user_with_blocks)
+{
+    world *w = *state;
+    edge_session_id id = return_with_blocks(w);
+    uint64_t corr = reads_after(w, 4);
+    live(w, ROUTER1, &id, 1, 11, "insult");
+    page(w, corr, (change[]){ { 5, "default/a", 1 } }, 1, 6, true);
+    corr = reads_after(w, 5);
+    live(w, ROUTER1, &id, 1, 11, "insult");
+    page(w, corr, (change[]){ { 6, "default/b", 2 } }, 1, 6, false);
+    assert_null(strstr(read_output(w, id), "insult"));
+    edge_turn(w);
+    assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->after, 10);
+    advance_clock(w, 2000);
+    attached(w, ROUTER1, (attached_as){ .head = 11, .after = 10, .state_head = 6, .has_blocks = true });
+    live(w, ROUTER1, &id, 1, 11, "insult");
+    assert_non_null(strstr(read_output(w, id), "insult"));
+}
+
+EDGE_TEST(entries_stop_waiting_if_the_store_lacks_the_state)
+{
+    world *w = *state;
+    edge_session_id id = return_with_blocks(w);
+    page(w, reads_after(w, 4), NULL, 0, 4, false);
+    live(w, ROUTER1, &id, 1, 11, "greeting");
+    assert_non_null(strstr(read_output(w, id), "greeting"));
+}
+
 EDGE_TEST(gap_is_filled_by_reading_pages)
 {
     world *w = *state;
