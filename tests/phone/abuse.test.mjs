@@ -69,6 +69,59 @@ test('a group to which a blocked user adds the user is listed apart, has no badg
   assert.ok(laptop.chat(trap.chat).request);
   await laptop.answer(trap.chat, true);
   await phone.until('both are in the main list', () => phone.rows(/^chat-/).length === 2);
+  await seeRow(phone, `chat-${trap.chat}`, /^bob\b/); // the other member replaces the hidden name
+});
+
+test("a blocked user's reactions are hidden, and those of other users show", async (t) => {
+  const laptop = await enter('ida');
+  await laptop.block('mal');
+  const { chat } = await bob.createGroup('Chess', ['ida', 'mal']);
+  const { seq } = await laptop.send({ chat, body: 'My move' });
+  await mal.react(chat, seq, 'ugly');
+  const { phone } = await open(t, 'ida', { screen: 'Chat', params: { chat } });
+  await phone.see(message('My move'));
+  for (const reaction of ['stupid', 'nice']) await mal.react(chat, seq, reaction);
+  await bob.react(chat, seq, 'nice');
+  await phone.see({ role: 'checkbox', label: 'nice, 1' });
+  assert.doesNotMatch(phone.dump(), /ugly|stupid/);
+  await laptop.block('mal', false);
+  await phone.see({ role: 'checkbox', label: 'nice, 2' });
+});
+
+test("another user's channel invitation has its badge, and a blocked user's reply has none", async (t) => {
+  const laptop = await enter('joy');
+  await laptop.block('mal');
+  const { chat } = await bob.createGroup('Chess', ['joy', 'mal']);
+  const { seq } = await bob.send({ chat, body: 'Who plays?' });
+  await mal.send({ chat, replyTo: seq, threadOnly: true, body: 'Insult', mentions: ['joy'] });
+  await laptop.saveSettings({ requests: true });
+  const news = await bob.createChannel('News', ['joy']);
+  await bob.send({ chat: news.chat, body: 'Headline' });
+  const { phone } = await open(t, 'joy', { screen: 'ChatList', callbacks: ['onOpenThreads'] });
+  await seeRow(phone, `chat-${news.chat}`, /1 unread/);
+  await phone.until('the thread has arrived', () => phone.run(({ client }) => client.threads.length));
+  await phone.settle();
+  assert.doesNotMatch(phone.dump(), /Hidden requests|New replies/);
+});
+
+test('a phone that was offline during a block never shows the missed messages', async (t) => {
+  const laptop = await enter('kay');
+  const { chat } = await bob.createGroup('Chess', ['kay', 'mal']);
+  await bob.send({ chat, body: 'Welcome' });
+  const { phone } = await open(t, 'kay', { screen: 'Chat', params: { chat } });
+  await phone.see(message('Welcome'));
+  await phone.setOnline(false);
+  await laptop.block('mal');
+  await mal.send({ chat, body: 'Insult' });
+  await phone.run(({ client }) => {
+    client.on('message', () => {
+      globalThis.blockedAtArrival ??= client.me.blocked;
+    });
+  });
+  await phone.setOnline(true);
+  await phone.see(new RegExp(BLOCKED));
+  assert.deepEqual(await phone.run(() => globalThis.blockedAtArrival), ['mal']);
+  assert.doesNotMatch(`${phone.dump()} ${phone.announcements}`, /Insult/);
 });
 
 test('the threads of a hidden request are neither listed nor counted until the user accepts it', async (t) => {

@@ -125,6 +125,20 @@ test("in a closed channel, the new post's sender decides about the sound", async
   await page.waitForFunction(() => window.sounds === 1);
 });
 
+test("a blocked user's reactions are hidden, also from the list of who reacted", async () => {
+  const ida = await enter('ida', 'Ida');
+  await ida('block', { user: 'mal' });
+  const { chat } = await bob('chat.create', { name: 'Chess', members: ['ida', 'mal'] });
+  const { seq } = await ida('send', { chat, body: 'My move' });
+  await openChat(page, 'Chess');
+  for (const reaction of ['🤮', '👍']) await mal('message.react', { chat, seq, reaction });
+  await bob('message.react', { chat, seq, reaction: '👍' });
+  await see('.reaction', '👍 1');
+  assert.deepEqual(await page.locator('.reaction').allTextContents(), ['👍 1']);
+  await page.hover('.reaction');
+  await see('.reaction[title="Bob"]');
+});
+
 test('the threads of a hidden request are neither listed nor counted until the user accepts it', async () => {
   const lee = await enter('lee', 'Lee');
   await lee('block', { user: 'mal' });
@@ -138,7 +152,7 @@ test('the threads of a hidden request are neither listed nor counted until the u
   await page.click('#filter-threads');
   await see('.no-chats', 'No threads yet');
   await inModel(({ client }) => client.answer(client.chats[0].id, true));
-  await see('#threads button', 'Group');
+  await see('#threads .title', 'Bob');
   await see('#filter-threads .badge', '1');
 });
 
@@ -185,7 +199,8 @@ test('a group to which a blocked user adds the user is listed apart, has no badg
   assert.equal((await dan('chats', {})).chats.find((one) => one.chat === chat).request, true);
   await page.getByRole('button', { name: 'Accept' }).click();
   await see('#chats button', 'Choir');
-  assert.deepEqual((await titles()).sort(), ['Choir', 'Group']);
+  await see('#chats .title', 'Bob'); // the other member replaces the hidden name
+  assert.deepEqual((await titles()).sort(), ['Bob', 'Choir']);
 });
 
 test("the policy of a new config hides a blocked user's group and channel without the setting for requests", async () => {
@@ -199,6 +214,12 @@ test("the policy of a new config hides a blocked user's group and channel withou
   }
   await see('#hidden-requests', 'Hidden requests (2)');
   assert.deepEqual([await titles(), await page.title()], [['Choir'], 'parley']);
+
+  await joy('settings', { requests: true });
+  const { chat } = await bob('chat.create', { name: 'News', channel: true, members: ['joy'] });
+  await bob('send', { chat, body: 'Headline' });
+  await see('#chats .title', 'News');
+  await see('#chats .badge', '1');
 });
 
 test('an admin mutes and bans from a message, and the deleted messages take one row', async () => {

@@ -29,7 +29,7 @@ import { pollViews } from './polls/start.js';
 import { avatar, showError, showToast } from './text.js';
 import { Pacer } from './text/pacer.js';
 import { isLoneEmoji } from '../client/view/text/parser.js';
-import { reactionChips } from './text/reactions.js';
+import { reactionChips, shownReactions } from './text/reactions.js';
 import { richText } from './text/rich_text.js';
 import { streamStatus } from './text/streaming.js';
 import { threadDraft, threadModule, threadSummary } from './threads/start.js';
@@ -219,10 +219,11 @@ function stored(model, chat, message, isNext, root) {
   const isPhoto = !(isPlaceholder || custom || extra) && arePhotos(model, message.attachments, message);
   const files = message.attachments && attachments(model, message.attachments, message);
   const hasText = !isPhoto || message.body || isAction || note;
+  const hasReactions = !poll && model.has('reactions') && shownReactions(model, message).length > 0;
   const isTextLast =
     !(poll || translation || buttons || extra || card || status) &&
     (isPhoto || !message.attachments?.length) &&
-    !message.reactions?.length &&
+    !hasReactions &&
     !link;
   const isEmoji =
     !(custom || translation || buttons || extra || status || files || quote || via || forwarded || isAction) &&
@@ -279,10 +280,7 @@ function stored(model, chat, message, isNext, root) {
     isBusy: message.stream === 'open',
     photos: isPhoto ? files : undefined,
     attachments: [isPhoto ? undefined : files, card],
-    reactions:
-      !poll && model.has('reactions') && message.reactions?.length
-        ? reactionChips(model, message, isReactRemoved(model, chat, message))
-        : undefined,
+    reactions: hasReactions ? reactionChips(model, message, isReactRemoved(model, chat, message)) : undefined,
     link,
     after: hoverBar(model, chat, message, root),
   });
@@ -503,6 +501,7 @@ function rowDeps(model, chat, line) {
       const original = line.message.quote && originalOf(model, line.message.quote);
       return [
         line.message,
+        line.message.reactions && model.has('reactions') && JSON.stringify(shownReactions(model, line.message)),
         model.isWaiting(line.message.seq),
         line.message.stream === 'open' && model.state(Pacer).version,
         line.isNext,

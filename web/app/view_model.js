@@ -4,6 +4,7 @@
 import { newMessageId } from '../client/id.js';
 import { openChat } from '../client/open_chats.js';
 import { HiddenRequests, isFromBlocked, withoutBlocked } from '../client/view/blocked.js';
+import { keepGroupLabels } from '../client/view/group_labels.js';
 import { Drafts } from './drafts.js';
 import { Dom } from './elements/dom.js';
 import { Conversions } from './encryption/conversions.js';
@@ -363,6 +364,7 @@ export class Model {
     this.conversions.start();
     this.unsent.start();
     if (this.isEmbedded) this.#learnState();
+    this.onClose(keepGroupLabels(client, this.names, () => this.changed()));
     this.listen('connection', ({ state, live, server }) => {
       this.names.learn(client.user, server?.name, server?.serverTimeMs ?? 0);
       if (server) this.policies = server.policies;

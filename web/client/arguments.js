@@ -283,6 +283,7 @@ export const ASYNCHRONOUS = {
   file: { chat: id, seq, ref: id },
   fileUrl: { chat: id, seq, ref: id },
   history: { chat: id, options: history },
+  storedReactions: { chat: id, after: count },
   search: { words: text, options: options({ chat: id, limit: seq, ...FILTERS }) },
   searchOlder: { words: text, chat: id, before: optional(count) },
   searchServer: search,

@@ -841,6 +841,11 @@ export class Engine {
     return clearedSeq ? pageAbove(page, clearedSeq, isForward ? undefined : end) : page;
   }
 
+  /** @param {string} chat @param {number} after */
+  storedReactions(chat, after) {
+    return this.#messages.reactionEntries(chat, after);
+  }
+
   /** @param {string} chat @param {number} seq */
   threadRoot(chat, seq) {
     return seq > this.#mutations.clearedSeq(chat) ? this.context.threads?.root(chat, seq) : undefined;

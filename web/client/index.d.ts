@@ -262,7 +262,7 @@ export interface Chat<M = Metadata> {
   picture?: Picture;
   /** Your application's data for this chat. */
   metadata?: M;
-  /** Who last set a group's name, avatar and metadata. An ID is '' while it is loading. */
+  /** Who last set a group's name, avatar and metadata, and who sent its request. An ID is '' while it is loading. */
   authors?: Authors;
   pinned: boolean;
   archived: boolean;
@@ -759,6 +759,11 @@ export declare class Client<M extends Metadata = Metadata> {
    * `threads`, only the page of a `thread` has thread-only replies.
    */
   history(chat: string, options?: HistoryOptions): Promise<History<M>>;
+  /**
+   * Returns the device's `reacted` entries that follow the seq `after`, which say who has reacted. The device may lack
+   * the entries before the seq `from`, which is absent if it has none. A channel has no such entries.
+   */
+  storedReactions(chat: string, after: number): Promise<{ entries: Message<M>[]; from?: number }>;
 
   /**
    * Sends one message whose text grows while `pieces` yields. Resolves when the stream has ended. If `pieces` throws or

@@ -572,6 +572,17 @@ export class Messages {
     return messages.map(toPublicMessage);
   }
 
+  /** Returns the `reacted` entries that follow `after` in the stored range. @param {string} id @param {number} after */
+  reactionEntries(id, after) {
+    return this.serialize(async () => {
+      const { from = 0, head = 0 } = this.#cache.get(id) ?? {};
+      if (head === 0) return { entries: [] };
+      const rows =
+        after < head ? await this.#rows.range(rowOf(id, Math.max(from, after + 1)), rowOf(id, head + 1)) : [];
+      return { entries: rows.filter(({ kind }) => kind === 'reacted').map(toPublicMessage), from };
+    });
+  }
+
   /** Returns the stored messages of a thread. @param {string} chat @param {number} first @returns {Promise<Message[]>} */
   async thread(chat, first) {
     const rows = await this.#rows.range(rowOf(chat, first), `m/${chat}0`);

@@ -254,6 +254,10 @@ export class RequestMethods extends ChannelMethods {
   history(chat, options = {}) {
     return this.#client.call('history', chat, { ...options, main: this.threadsEnabled && options.main !== false });
   }
+  /** @param {string} chat @param {number} after @returns {Promise<{entries: Message[], from?: number}>} */
+  storedReactions(chat, after) {
+    return this.#client.call('storedReactions', chat, after);
+  }
   /** @param {string} words @param {import('./search.js').Options} [options] @returns {Promise<Message[]>} */
   search(words, options = {}) {
     return this.#client.call('search', words, options);

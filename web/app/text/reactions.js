@@ -1,4 +1,5 @@
 // Reactions: the chips below a message, and reacting with any emoji.
+import { BlockedReactions } from '../../client/view/blocked_reactions.js';
 import { allowsReaction } from '../../client/view/policies.js';
 import { icon } from '../icons.js';
 import { html } from '../lit.js';
@@ -26,13 +27,16 @@ export const moreReactionsItem = (model, message, at) => ({
   run: () => pickEmoji(model, at, (emoji) => react(model, message, emoji)),
 });
 
+/** Returns the message's reactions, without those of blocked users. @param {Model} model @param {Message} message */
+export const shownReactions = (model, message) => model.state(BlockedReactions).visible(message);
+
 /**
  * Returns true if the message has reactions whose senders can be listed. A channel stores only the counts.
  * @param {Model} model
  * @param {Message} message
  */
-export const hasReactors = (model, { chat, reactions = [] }) =>
-  reactions.length > 0 && !model.client.chat(chat)?.channel;
+export const hasReactors = (model, message) =>
+  shownReactions(model, message).length > 0 && !model.client.chat(message.chat)?.channel;
 
 /** @type {OnDemand<typeof import('./user_lists.js')>} */
 export const userLists = new OnDemand((query) => importModule(() => import('./user_lists.js'), query));
@@ -45,26 +49,27 @@ class State {
  * Puts the names into a chip's tooltip.
  * @param {Model} model
  * @param {Message} message
- * @param {number} index
+ * @param {string} reaction
  * @param {HTMLElement} chip
  */
-function loadTooltip(model, message, index, chip) {
+function loadTooltip(model, message, reaction, chip) {
   const state = model.state(State);
   clearTimeout(state.hoverTimer);
   chip.removeAttribute('title');
   if (!hasReactors(model, message)) return;
   state.hoverTimer = window.setTimeout(async () => {
-    (await userLists.load())?.showTooltip(model, message, index, chip);
+    (await userLists.load())?.showTooltip(model, message, reaction, chip);
   }, HOVER_MS);
 }
 
 /** @param {Model} model @param {Message} message */
 export const reactionChips = (model, message, isFixed = false) =>
-  html`<div class="reactions">${message.reactions?.map(
-    (
-      { reaction, count, mine },
-      i,
-    ) => html`<button class="reaction" type="button" aria-pressed=${Boolean(mine)} ?disabled=${isFixed || !(mine || allowsReaction(model.policies, reaction))}
+  html`<div class="reactions">${shownReactions(model, message).map(
+    ({
+      reaction,
+      count,
+      mine,
+    }) => html`<button class="reaction" type="button" aria-pressed=${Boolean(mine)} ?disabled=${isFixed || !(mine || allowsReaction(model.policies, reaction))}
       @click=${() => react(model, message, reaction)} @mouseleave=${() => clearTimeout(model.state(State).hoverTimer)}
-      @mouseenter=${(/** @type {Event} */ e) => loadTooltip(model, message, i, /** @type {HTMLElement} */ (e.target))}>${reaction} ${count}</button>`,
+      @mouseenter=${(/** @type {Event} */ e) => loadTooltip(model, message, reaction, /** @type {HTMLElement} */ (e.target))}>${reaction} ${count}</button>`,
   )}</div>`;

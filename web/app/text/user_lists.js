@@ -1,4 +1,5 @@
 // Shows who has reacted to a message, and who has read it. Both need a connection, so this module loads on demand.
+import { withoutBlocked } from '../../client/view/blocked.js';
 import { senderLabel } from '../../client/view/format.js';
 import { loadReactors, reactionRemovals } from '../../client/view/reactors.js';
 import { locale, t } from '../../client/view/texts.js';
@@ -7,6 +8,7 @@ import { html } from '../lit.js';
 import { openMenu } from '../popup.js';
 import { openList } from '../popup_views.js';
 import { avatar, showError, showToast } from '../text.js';
+import { shownReactions } from './reactions.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Message} Message */
@@ -20,13 +22,18 @@ class State {
   lookups = new WeakMap();
 }
 
-/** @param {Model} model @param {Message} message */
-function reactorsOf(model, message) {
+/** Omits blocked users, except from the voters of a poll. @param {Model} model @param {Message} message */
+async function reactorsOf(model, message) {
   const state = model.state(State);
   const lookup = state.lookups.get(message) ?? loadReactors(model.client, model.names, message);
   state.lookups.set(message, lookup);
   lookup.catch(() => state.lookups.delete(message));
-  return lookup;
+  const all = await lookup;
+  if (message.poll) return all;
+  return shownReactions(model, message).map(({ reaction, count }) => {
+    const users = withoutBlocked(model, all.find((one) => one.reaction === reaction)?.users ?? []);
+    return { reaction, users, unknown: Math.max(0, count - users.length) };
+  });
 }
 
 const nameOf = (/** @type {Model} */ model, /** @type {string} */ user) => senderLabel(model.names, model.me, user);
@@ -74,11 +81,11 @@ export async function openReactionRemoval(model, message, at) {
 /**
  * @param {Model} model
  * @param {Message} message
- * @param {number} index The position of the chip's reaction.
+ * @param {string} reaction
  * @param {HTMLElement} chip
  */
-export async function showTooltip(model, message, index, chip) {
-  const found = (await reactorsOf(model, message).catch(() => []))[index];
+export async function showTooltip(model, message, reaction, chip) {
+  const found = (await reactorsOf(model, message).catch(() => [])).find((one) => one.reaction === reaction);
   if (!found) return; // offline
   const names = [
     ...found.users.map((user) => nameOf(model, user)),

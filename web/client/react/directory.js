@@ -1,6 +1,7 @@
 // The names and photos of users, as one external store per client. It reads only what the client already has, except
 // for photos, so it also works offline.
 import { isLocalImage } from '../view/avatars.js';
+import { keepGroupLabels } from '../view/group_labels.js';
 import { Names } from '../view/names.js';
 import { keepFresh, PROFILE_REFRESH_MS, refreshOwnProfile } from '../view/refresh.js';
 import { isTemporary } from '../view/retry.js';
@@ -31,6 +32,7 @@ const lookupOf = (names) => ({
   isGuest: (user) => names.isGuest(user),
   revealedOf: (user) => names.revealedOf(user),
   hides: (author) => names.hides(author),
+  membersOf: (chat) => names.membersOf(chat),
 });
 
 export class Directory {
@@ -122,6 +124,7 @@ export class Directory {
     };
     this.#removers = [
       keepFresh(client, PROFILE_REFRESH_MS, () => this.#refreshMe()),
+      keepGroupLabels(client, this.names, () => this.publish()),
       client.on('chats', refresh),
       client.on('reset', refresh),
       client.on('me', refresh),

@@ -26,6 +26,8 @@ export interface People extends Names {
   revealedOf(user: string): string;
   /** Takes a value of `Chat.authors`. Returns true if a blocked user has set that detail, or may have. */
   hides(author: string | undefined): boolean;
+  /** For a group whose name is hidden, returns up to 10 other members, who can label it. */
+  membersOf(chat: string): string[];
   /** Returns true if a loaded member list or profile marks the user as a guest. */
   isGuest(user: string): boolean;
 }

@@ -56,13 +56,15 @@ export class HiddenRequests {
     this.#owner = owner;
   }
 
-  /** A request whose sender is unknown, as in a channel or before a look-up ends, is hidden too. @param {Chat} chat */
+  /** A request whose sender is unknown, as before its summary arrives, is hidden too. @param {Chat} chat */
   has(chat) {
-    const { id, kind, channel, request, last } = chat;
+    const { id, kind, channel, request, last, authors } = chat;
     const blocked = hiddenUsers(this.#owner);
     if (!request) this.#adders.delete(id);
     if (kind !== 'group' || blocked.length === 0) return false;
     if (!request) return isEndedByBlocked(chat, blocked);
+    if (authors?.requestBy) return blocked.includes(authors.requestBy);
+    // The summary is still loading, or the request predates feature level 17.
     if (last && !channel && this.#addsMe(last)) this.#adders.set(id, last.sender);
     if (!channel && !this.#adders.has(id) && this.#owner.client.connection.live) this.#findAdder(id);
     const adder = this.#adders.get(id);

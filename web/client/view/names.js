@@ -61,6 +61,8 @@ export class Names {
   /** @type {Set<string>} The blocked users, whose names and photos are hidden because they can change them. */
   #blocked = new Set();
   #isBlockListLoading = false;
+  /** @type {Map<string, string[]>} Group ID -> its first members, if they replace a hidden name (group_labels.js). */
+  #groups = new Map();
   /** @type {Map<string, number>} User ID -> the server time at which the name was valid; -1 if there is no name. */
   #validMs = new Map();
   #newestMs = 0; // the latest server time seen; the device's clock may be wrong
@@ -195,6 +197,15 @@ export class Names {
   hides(author) {
     if (author === undefined) return false;
     return this.#isBlockListLoading || (author === '' ? this.#blocked.size > 0 : this.#blocked.has(author));
+  }
+  /** @param {string} chat @param {string[]} users */
+  setMembers(chat, users) {
+    this.#groups.set(chat, users);
+    this.version++;
+  }
+  /** Returns the members that can label a group whose name is hidden. @param {string} chat */
+  membersOf(chat) {
+    return (this.#groups.get(chat) ?? []).filter((user) => !this.#blocked.has(user));
   }
   /** @param {string} user */
   avatarUrl(user) {

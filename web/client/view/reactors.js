@@ -1,18 +1,13 @@
 // Finds out who reacted to a message. A message has only counts, so the users come from the `reacted` entries that
 // follow it in the chat. Does not use the DOM.
 import { newMessageId } from '../id.js';
+import { usersOfReaction } from './blocked_reactions.js';
 
 /** @typedef {import('../index.js').Message} Message */
 /** @typedef {{reaction: string, users: string[], unknown: number}} Reactors */
 
 const PAGE = 200; // the server's maximum page size
 const PAGES_MAX = 10;
-
-/**
- * Reactions that differ only in variation selectors are the same.
- * @param {string} reaction
- */
-const reactionKey = (reaction) => reaction.replace(/\ufe0e|\ufe0f/g, '');
 
 /**
  * Returns the users who chose each reaction. `unknown` counts the users who were not found within PAGES_MAX pages of
@@ -42,13 +37,7 @@ export async function findReactors({ seq, reactions = [] }, me, readPage) {
   }
   const ordered = [...entries.values()].sort((a, b) => a.seq - b.seq);
   return reactions.map(({ reaction, count = 0, mine }) => {
-    /** @type {Set<string>} */
-    const others = new Set();
-    for (const { sender = '', off, reaction: theirs = '' } of ordered) {
-      if (!sender || sender === me || reactionKey(theirs) !== reactionKey(reaction)) continue;
-      if (off) others.delete(sender);
-      else others.add(sender);
-    }
+    const others = usersOfReaction(ordered, reaction).filter((user) => user !== me);
     const users = [...(mine ? [me] : []), ...others];
     // If more users were found than `count`, one of them removed the reaction in an entry that was not fetched. That
     // could be any of `others`, so list at most the current user.

@@ -7,11 +7,20 @@ import { t } from './texts.js';
 /** @typedef {Pick<import('./types.js').Viewer, 'me' | 'names'>} Viewer */
 
 const TYPING_NAMES = 2; // if more users than this are typing, only their number is shown
+const LABEL_NAMES = 3; // the members in the label of a group whose name is hidden
+
+/** Returns '' if no other member is known. @param {Viewer['names']} names @param {string} chat */
+function memberLabel(names, chat) {
+  const users = names.membersOf(chat);
+  const labels = users.slice(0, LABEL_NAMES).map((user) => names.listLabelOf(user));
+  return [...labels, ...(users.length > LABEL_NAMES ? ['…'] : [])].join(', ');
+}
 
 /** @param {Viewer} viewer @param {Chat} chat */
 export function titleOf({ me, names }, { id, kind, peer, peerAlias, title, channel, deleted, authors }) {
   const isNameless = deleted || (authors && names.hides(authors.nameBy));
-  if (kind === 'group' && isNameless) return channel ? t.aChannel : t.groupOf(0);
+  if (kind === 'group' && isNameless)
+    return channel ? t.aChannel : (!deleted && memberLabel(names, id)) || t.groupOf(0);
   if (kind === 'group' || (peerAlias && !names.isKnown(peer))) return sanitizeName(title) || id;
   return peer === me ? t.notes(names.of(peer)) : names.labelOf(peer) || id;
 }

@@ -4,7 +4,7 @@ import type { Names } from './names.js';
 import type { Policies } from './policies.js';
 
 /** The part of `Names` that views read. */
-export type NameLookup = Pick<Names, 'of' | 'labelOf' | 'listLabelOf' | 'publicOf' | 'isKnown' | 'hides'>;
+export type NameLookup = Pick<Names, 'of' | 'labelOf' | 'listLabelOf' | 'publicOf' | 'isKnown' | 'hides' | 'membersOf'>;
 
 /** The user for whom a view is built. The web app passes its `Model`. */
 export interface Viewer {

@@ -1,6 +1,7 @@
 import { useEffect, useSyncExternalStore } from 'react';
 import { directoryOf } from '../../../react/directory.js';
 import { shownOf } from '../../../view/shown.js';
+import { titleOf } from '../../../view/titles.js';
 import { useTexts } from '../contexts.js';
 import { useIsFromBlocked } from '../people/blocking.js';
 import { usePhoneClient } from '../viewer.js';
@@ -19,7 +20,10 @@ export function useRowViewer(message, chat) {
   const users = [chat?.peer, message?.sender, ...(message?.users ?? [])];
   const readLabels = () => {
     const names = directory.snapshot();
-    return [names.hides(chat?.authors?.nameBy), ...users.map((user) => user && names.labelOf(user))].join('\n');
+    return [
+      chat && titleOf({ me: client.user, names }, chat),
+      ...users.map((user) => user && names.labelOf(user)),
+    ].join('\n');
   };
   useSyncExternalStore(directory.subscribe, readLabels, readLabels);
   return { me: client.user, names: directory.names };

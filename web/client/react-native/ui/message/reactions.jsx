@@ -4,6 +4,7 @@ import { Label } from '../base/label.jsx';
 import { common } from '../base/metrics.js';
 import { useList } from '../chat/list_context.js';
 import { useTexts, useTheme } from '../contexts.js';
+import { useShownReactions } from './shown_reactions.js';
 
 /** @typedef {import('../../../index.js').Reaction} Reaction */
 
@@ -38,9 +39,11 @@ function Chip({ reaction, count, mine = false, onPress }) {
  */
 export function Reactions({ message, isOwn }) {
   const { toggleReaction } = useList();
+  const reactions = useShownReactions(message);
+  if (reactions.length === 0) return null;
   return (
     <View style={[styles.reactions, isOwn && styles.own]}>
-      {message.reactions?.map((one) => (
+      {reactions.map((one) => (
         <Backdrop key={one.reaction} name={one.mine ? 'ownBubble' : 'bubble'}>
           <Chip {...one} onPress={() => toggleReaction(message, one.reaction)} />
         </Backdrop>
