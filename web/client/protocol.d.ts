@@ -4,7 +4,7 @@
 /** Numbers that can exceed 2^53 are sent as decimal strings. */
 export type LongNumber = string;
 /** A JSON object that your application defines, of at most 8 KiB for an unencrypted message and 2 KiB otherwise.
- * Its keys are never renamed. */
+ * A message's annotations have another 8 KiB. Its keys are never renamed. */
 export type Metadata = Record<string, any>;
 /** Entries of these kinds are displayed in the conversation. All other kinds modify the earlier entry `refSeq`. */
 export type LineKind = 'text' | 'created' | 'added' | 'removed' | 'left' | 'renamed' | 'role' | 'rules';
@@ -289,7 +289,8 @@ export interface ChatRules {
   locks?: ChatLocks;
   /**
    * The chat's retention period in days. If the server's period is shorter, the server's period applies. 0 leaves
-   * the chat's period unchanged, and 36500 resets it to the server's period.
+   * the chat's period unchanged, and 36500 resets it to the server's period. Only the backend may shorten it in a
+   * direct chat, or if the policy disappearing_messages is off.
    */
   keepDays?: number;
   /** who may join without an invite link; by default no user may */
@@ -923,6 +924,8 @@ export interface Authors {
   pictureBy?: string;
   /** ID of the user who set the metadata */
   metadataBy?: string;
+  /** ID of the user who added this user, if the membership began as a message request */
+  requestBy?: string;
 }
 
 /** One chat in the user's chat list. */

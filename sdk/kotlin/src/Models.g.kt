@@ -837,7 +837,8 @@ class ChatRules(json: Json) : Model(json) {
     val locks: ChatLocks? get() = json.childOrNull("locks")?.let { ChatLocks(it) }
     /**
      * The chat's retention period in days. If the server's period is shorter, the server's period applies. 0
-     * leaves the chat's period unchanged, and 36500 resets it to the server's period.
+     * leaves the chat's period unchanged, and 36500 resets it to the server's period. Only the backend may
+     * shorten it in a direct chat, or if the policy disappearing_messages is off.
      */
     val keepDays: Long get() = json.long("keep_days")
     /** who may join without an invite link; by default no user may */
@@ -1835,10 +1836,12 @@ class Authors(json: Json) : Model(json) {
         nameBy: String? = null,
         pictureBy: String? = null,
         metadataBy: String? = null,
+        requestBy: String? = null,
     ) : this(jsonOf(
         Field("name_by", nameBy),
         Field("picture_by", pictureBy),
         Field("metadata_by", metadataBy),
+        Field("request_by", requestBy),
     ))
     /** ID of the user who set the name */
     val nameBy: String get() = json.string("name_by")
@@ -1846,6 +1849,8 @@ class Authors(json: Json) : Model(json) {
     val pictureBy: String get() = json.string("picture_by")
     /** ID of the user who set the metadata */
     val metadataBy: String get() = json.string("metadata_by")
+    /** ID of the user who added this user, if the membership began as a message request */
+    val requestBy: String get() = json.string("request_by")
 }
 
 /** One chat in the user's chat list. */
@@ -4049,7 +4054,8 @@ class ChatCreateRequest(json: Json) : Request<Sent>("chat.create", json) {
     val locks: ChatLocks? get() = json.childOrNull("locks")?.let { ChatLocks(it) }
     /**
      * Backend only: the ID to give the new group or channel. It must not start with `d:` or `g:`. If a chat with
-     * this ID already exists, the request succeeds and changes nothing.
+     * this ID already exists, the request changes nothing. It fails with `conflict` if a requested member has
+     * never been in that group, if `history` differs, or if a requested channel has always been a group.
      */
     val chat: String get() = json.string("chat")
     /**
@@ -4541,7 +4547,7 @@ class MessageEditRequest(json: Json) : Request<Sent>("message.edit", json) {
     val mentions: List<String> get() = json.list("mentions")
     /** mentions every member */
     val mentionAll: Boolean get() = json.bool("mention_all")
-    /** replaces the message's metadata; unchanged if absent, removed by {} */
+    /** Replaces the message's metadata; unchanged if absent, removed by {}. A user's edit keeps the annotations. */
     val metadata: Json get() = json.child("metadata")
     /** keeps the body and the mentions; implied by a JSON request with only `metadata` */
     val metadataOnly: Boolean get() = json.bool("metadata_only")
@@ -4751,7 +4757,8 @@ class ChatRulesRequest(json: Json) : Request<Sent>("chat.rules", json) {
     val locks: ChatLocks? get() = json.childOrNull("locks")?.let { ChatLocks(it) }
     /**
      * The chat's retention period in days. If the server's period is shorter, the server's period applies. 0
-     * leaves the chat's period unchanged, and 36500 resets it to the server's period.
+     * leaves the chat's period unchanged, and 36500 resets it to the server's period. Only the backend may
+     * shorten it in a direct chat, or if the policy disappearing_messages is off.
      */
     val keepDays: Long get() = json.long("keep_days")
     /** who may join without an invite link; by default no user may */
@@ -5316,7 +5323,10 @@ class KeysSetRequest(json: Json) : Request<KeysVersion>("keys.set", json) {
     val clearBackup: Boolean get() = json.bool("clear_backup")
 }
 
-/** Returns the key directories of an encrypted chat's members, or without `chat` the caller's own. */
+/**
+ * Returns the key directories of an encrypted chat's members, or without `chat` the caller's own. With
+ * `users`, it also works in an unencrypted direct chat, if the caller may turn on encryption.
+ */
 class KeysQueryRequest(json: Json) : Request<KeyDirectories>("keys.query", json) {
     constructor(
         chat: String? = null,
@@ -6048,7 +6058,7 @@ class TenantUsageRequest(json: Json) : Request<UsagePage>("tenant.usage", json) 
 
 /**
  * Lists the chats that have the rule `listed`, in no particular order. Omits creator, created_ms and
- * metadata.
+ * metadata, and the chats that a blocked user has named.
  */
 class ChatBrowseRequest(json: Json) : Request<ChatPage>("chat.browse", json) {
     constructor(

@@ -715,7 +715,8 @@ final class ChatRules extends Model {
   /// backend only: replaces the chat's locks; {} removes all of them
   ChatLocks? get locks => readModel(json['locks'], ChatLocks.fromJson);
   /// The chat's retention period in days. If the server's period is shorter, the server's period applies. 0 leaves
-  /// the chat's period unchanged, and 36500 resets it to the server's period.
+  /// the chat's period unchanged, and 36500 resets it to the server's period. Only the backend may shorten it in a
+  /// direct chat, or if the policy disappearing_messages is off.
   int get keepDays => json['keep_days'] as int? ?? 0;
   /// who may join without an invite link; by default no user may
   Access get join => readEnum(json['join'], Access.values);
@@ -1591,8 +1592,13 @@ final class ChatPicture extends Model {
 /// The users who last set a group's details, so that a client can hide what a blocked user wrote. An ID is absent
 /// if the detail is absent, was set before level 16, or was set by an erased user.
 final class Authors extends Model {
-  Authors({String? nameBy, String? pictureBy, String? metadataBy})
-    : super(writeFields({'name_by': nameBy, 'picture_by': pictureBy, 'metadata_by': metadataBy}));
+  Authors({String? nameBy, String? pictureBy, String? metadataBy, String? requestBy})
+    : super(writeFields({
+      'name_by': nameBy,
+      'picture_by': pictureBy,
+      'metadata_by': metadataBy,
+      'request_by': requestBy,
+  }));
   const Authors.fromJson(super.json);
   /// ID of the user who set the name
   String get nameBy => json['name_by'] as String? ?? '';
@@ -1600,6 +1606,8 @@ final class Authors extends Model {
   String get pictureBy => json['picture_by'] as String? ?? '';
   /// ID of the user who set the metadata
   String get metadataBy => json['metadata_by'] as String? ?? '';
+  /// ID of the user who added this user, if the membership began as a message request
+  String get requestBy => json['request_by'] as String? ?? '';
 }
 
 /// One chat in the user's chat list.
@@ -3477,7 +3485,8 @@ final class ChatCreateRequest extends Request<Sent> {
   /// these locks, the request fails with `conflict`.
   ChatLocks? get locks => readModel(json['locks'], ChatLocks.fromJson);
   /// Backend only: the ID to give the new group or channel. It must not start with `d:` or `g:`. If a chat with this
-  /// ID already exists, the request succeeds and changes nothing.
+  /// ID already exists, the request changes nothing. It fails with `conflict` if a requested member has never been
+  /// in that group, if `history` differs, or if a requested channel has always been a group.
   String get chat => json['chat'] as String? ?? '';
   /// Creates an end-to-end encrypted chat, by default of at most 200 members. A group gets the history rule
   /// from_join. If the chat already exists without encryption, the request fails with `conflict`.
@@ -3869,7 +3878,7 @@ final class MessageEditRequest extends Request<Sent> {
   List<String> get mentions => readList(json['mentions']);
   /// mentions every member
   bool get mentionAll => json['mention_all'] as bool? ?? false;
-  /// replaces the message's metadata; unchanged if absent, removed by {}
+  /// Replaces the message's metadata; unchanged if absent, removed by {}. A user's edit keeps the annotations.
   Json get metadata => json['metadata'] as Json? ?? const {};
   /// keeps the body and the mentions; implied by a JSON request with only `metadata`
   bool get metadataOnly => json['metadata_only'] as bool? ?? false;
@@ -4072,7 +4081,8 @@ final class ChatRulesRequest extends Request<Sent> {
   /// backend only: replaces the chat's locks; {} removes all of them
   ChatLocks? get locks => readModel(json['locks'], ChatLocks.fromJson);
   /// The chat's retention period in days. If the server's period is shorter, the server's period applies. 0 leaves
-  /// the chat's period unchanged, and 36500 resets it to the server's period.
+  /// the chat's period unchanged, and 36500 resets it to the server's period. Only the backend may shorten it in a
+  /// direct chat, or if the policy disappearing_messages is off.
   int get keepDays => json['keep_days'] as int? ?? 0;
   /// who may join without an invite link; by default no user may
   Access get join => readEnum(json['join'], Access.values);
@@ -4527,7 +4537,8 @@ final class KeysSetRequest extends Request<KeysVersion> {
   bool get clearBackup => json['clear_backup'] as bool? ?? false;
 }
 
-/// Returns the key directories of an encrypted chat's members, or without `chat` the caller's own.
+/// Returns the key directories of an encrypted chat's members, or without `chat` the caller's own. With `users`,
+/// it also works in an unencrypted direct chat, if the caller may turn on encryption.
 final class KeysQueryRequest extends Request<KeyDirectories> {
   KeysQueryRequest({String? chat, List<String>? users, List<KnownKeys>? known, String? after})
     : super(writeFields({'chat': chat, 'users': users, 'known': known, 'after': after}));
@@ -5119,7 +5130,8 @@ final class TenantUsageRequest extends Request<UsagePage> {
   String get after => json['after'] as String? ?? '';
 }
 
-/// Lists the chats that have the rule `listed`, in no particular order. Omits creator, created_ms and metadata.
+/// Lists the chats that have the rule `listed`, in no particular order. Omits creator, created_ms and metadata,
+/// and the chats that a blocked user has named.
 final class ChatBrowseRequest extends Request<ChatPage> {
   ChatBrowseRequest({String? prefix, String? after, int? limit})
     : super(writeFields({'prefix': prefix, 'after': after, 'limit': limit}));

@@ -629,7 +629,7 @@ class ChatCreateArguments(TypedDict, total=False):
     metadata: Mapping[str, Any] | None
     """The application's data for this chat."""
     chat: str | None
-    """Backend only: the ID to give the new group or channel. It must not start with `d:` or `g:`. If a chat with this ID already exists, the request succeeds and changes nothing."""
+    """Backend only: the ID to give the new group or channel. It must not start with `d:` or `g:`. If a chat with this ID already exists, the request changes nothing. It fails with `conflict` if a requested member has never been in that group, if `history` differs, or if a requested channel has always been a group."""
     encrypted: bool | None
     """Creates an end-to-end encrypted chat, by default of at most 200 members. A group gets the history rule from_join. If the chat already exists without encryption, the request fails with `conflict`."""
     locks: ChatLocks | None
@@ -788,7 +788,7 @@ class ChatRules(TypedDict, total=False):
     post: Literal["none", "owner", "admin", "member"]
     """The role needed to send messages."""
     keep_days: int
-    """The chat's retention period in days. If the server's period is shorter, the server's period applies. 0 leaves the chat's period unchanged, and 36500 resets it to the server's period."""
+    """The chat's retention period in days. If the server's period is shorter, the server's period applies. 0 leaves the chat's period unchanged, and 36500 resets it to the server's period. Only the backend may shorten it in a direct chat, or if the policy disappearing_messages is off."""
     join: Literal["none", "members", "anyone"]
     """Who may join without an invite link; by default no user may."""
     read: Literal["none", "members", "anyone"]
@@ -1017,6 +1017,8 @@ class Authors(TypedDict, total=False):
     """ID of the user who set the avatar."""
     metadata_by: str
     """ID of the user who set the metadata."""
+    request_by: str
+    """ID of the user who added this user, if the membership began as a message request."""
 
 
 class Summary(TypedDict, total=False):
@@ -1430,7 +1432,7 @@ class ChatRulesArguments(TypedDict, total=False):
     post: Literal["none", "owner", "admin", "member"] | None
     """The role needed to send messages."""
     keep_days: int | None
-    """The chat's retention period in days. If the server's period is shorter, the server's period applies. 0 leaves the chat's period unchanged, and 36500 resets it to the server's period."""
+    """The chat's retention period in days. If the server's period is shorter, the server's period applies. 0 leaves the chat's period unchanged, and 36500 resets it to the server's period. Only the backend may shorten it in a direct chat, or if the policy disappearing_messages is off."""
     join: Literal["none", "members", "anyone"] | None
     """Who may join without an invite link; by default no user may."""
     read: Literal["none", "members", "anyone"] | None
@@ -2408,7 +2410,7 @@ class MessageEditArguments(TypedDict, total=False):
     mention_all: bool | None
     """Mentions every member."""
     metadata: Mapping[str, Any] | None
-    """Replaces the message's metadata; unchanged if absent, removed by {}."""
+    """Replaces the message's metadata; unchanged if absent, removed by {}. A user's edit keeps the annotations."""
     epoch: str | None
     """Encrypted chats: the `epoch` from keys.query for which `body` was encrypted."""
     metadata_only: bool | None

@@ -842,7 +842,8 @@ public struct ChatRules: ParleyModel {
   /// backend only: replaces the chat's locks; {} removes all of them
   public var locks: ChatLocks? { json.get("locks") }
   /// The chat's retention period in days. If the server's period is shorter, the server's period applies. 0 leaves
-  /// the chat's period unchanged, and 36500 resets it to the server's period.
+  /// the chat's period unchanged, and 36500 resets it to the server's period. Only the backend may shorten it in a
+  /// direct chat, or if the policy disappearing_messages is off.
   public var keepDays: Int { json.get("keep_days", or: 0) }
   /// who may join without an invite link; by default no user may
   public var join: Access { json.get("join", or: .fallback) }
@@ -1806,11 +1807,12 @@ public struct ChatPicture: ParleyModel {
 public struct Authors: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(nameBy: String? = nil, pictureBy: String? = nil, metadataBy: String? = nil) {
+  public init(nameBy: String? = nil, pictureBy: String? = nil, metadataBy: String? = nil, requestBy: String? = nil) {
     json = JSONObject()
     json.set("name_by", nameBy)
     json.set("picture_by", pictureBy)
     json.set("metadata_by", metadataBy)
+    json.set("request_by", requestBy)
   }
   /// ID of the user who set the name
   public var nameBy: String { json.get("name_by", or: "") }
@@ -1818,6 +1820,8 @@ public struct Authors: ParleyModel {
   public var pictureBy: String { json.get("picture_by", or: "") }
   /// ID of the user who set the metadata
   public var metadataBy: String { json.get("metadata_by", or: "") }
+  /// ID of the user who added this user, if the membership began as a message request
+  public var requestBy: String { json.get("request_by", or: "") }
 }
 
 /// One chat in the user's chat list.
@@ -3976,7 +3980,8 @@ public struct ChatCreateRequest: ParleyRequest {
   /// these locks, the request fails with `conflict`.
   public var locks: ChatLocks? { json.get("locks") }
   /// Backend only: the ID to give the new group or channel. It must not start with `d:` or `g:`. If a chat with this
-  /// ID already exists, the request succeeds and changes nothing.
+  /// ID already exists, the request changes nothing. It fails with `conflict` if a requested member has never been
+  /// in that group, if `history` differs, or if a requested channel has always been a group.
   public var chat: String { json.get("chat", or: "") }
   /// Creates an end-to-end encrypted chat, by default of at most 200 members. A group gets the history rule
   /// from_join. If the chat already exists without encryption, the request fails with `conflict`.
@@ -4471,7 +4476,7 @@ public struct MessageEditRequest: ParleyRequest {
   public var mentions: [String] { json.get("mentions", or: []) }
   /// mentions every member
   public var mentionAll: Bool { json.get("mention_all", or: false) }
-  /// replaces the message's metadata; unchanged if absent, removed by {}
+  /// Replaces the message's metadata; unchanged if absent, removed by {}. A user's edit keeps the annotations.
   public var metadata: JSONObject { json.get("metadata", or: [:]) }
   /// keeps the body and the mentions; implied by a JSON request with only `metadata`
   public var metadataOnly: Bool { json.get("metadata_only", or: false) }
@@ -4691,7 +4696,8 @@ public struct ChatRulesRequest: ParleyRequest {
   /// backend only: replaces the chat's locks; {} removes all of them
   public var locks: ChatLocks? { json.get("locks") }
   /// The chat's retention period in days. If the server's period is shorter, the server's period applies. 0 leaves
-  /// the chat's period unchanged, and 36500 resets it to the server's period.
+  /// the chat's period unchanged, and 36500 resets it to the server's period. Only the backend may shorten it in a
+  /// direct chat, or if the policy disappearing_messages is off.
   public var keepDays: Int { json.get("keep_days", or: 0) }
   /// who may join without an invite link; by default no user may
   public var join: Access { json.get("join", or: .fallback) }
@@ -5253,7 +5259,8 @@ public struct KeysSetRequest: ParleyRequest {
   public var clearBackup: Bool { json.get("clear_backup", or: false) }
 }
 
-/// Returns the key directories of an encrypted chat's members, or without `chat` the caller's own.
+/// Returns the key directories of an encrypted chat's members, or without `chat` the caller's own. With `users`,
+/// it also works in an unencrypted direct chat, if the caller may turn on encryption.
 public struct KeysQueryRequest: ParleyRequest {
   public typealias Response = KeyDirectories
   public var type: String { "keys.query" }
@@ -6020,7 +6027,8 @@ public struct TenantUsageRequest: ParleyRequest {
   public var after: String { json.get("after", or: "") }
 }
 
-/// Lists the chats that have the rule `listed`, in no particular order. Omits creator, created_ms and metadata.
+/// Lists the chats that have the rule `listed`, in no particular order. Omits creator, created_ms and metadata,
+/// and the chats that a blocked user has named.
 public struct ChatBrowseRequest: ParleyRequest {
   public typealias Response = ChatPage
   public var type: String { "chat.browse" }
