@@ -109,6 +109,7 @@ long-random:
 long-recovery:
 	+$(TEST_MAKE) build-random
 	$(TEST_B)/tests/random/random --recovery --seeds 500
+	$(TEST_B)/tests/random/random --ages --seeds 500
 
 # The tests of the encryption library at full size, and the JavaScript suite with each kind of devices.
 long-crypto:

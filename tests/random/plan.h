@@ -22,6 +22,7 @@ typedef struct plan {
     bool keeps;                   /* messages expire after a day */
     unsigned aged, erased;        /* number of retention phases and of erased users */
     unsigned restored;            /* number of restores from a backup */
+    unsigned refused;             /* number of restores across a slot move that were attempted */
     unsigned salvaged;            /* number of recoveries of one shard */
     unsigned sickened;            /* number of calls of plan_sickness */
     unsigned emptied, returned;   /* number of emptied shards, and of old replicas that returned */
@@ -56,6 +57,9 @@ void plan_versions_record(void *plan_arg, const Mesh__HookJob *job); /* for sim_
 /* ---- recovery.c ---- */
 void plan_recovery(plan *p); /* runs the workload for disasters; the users must exist */
 void plan_salvage(plan *p);  /* the same for shards that lose their recent writes */
+
+/* ---- ages.c ---- */
+void plan_ages(plan *p); /* creates the users, recovers and restores copies of different ages, and checks the result */
 
 /* ---- sickness.c ---- */
 void plan_sickness(plan *p); /* makes one store of a healthy cluster sick, and checks that sends still succeed */

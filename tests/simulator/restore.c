@@ -114,8 +114,7 @@ static void close_backup(restore *r)
     free(r->shards);
 }
 
-/* Checks that the shard copies are consistent, as `parley backup` does at the end. */
-static bool fits(sim *s)
+bool sim_backup_fits(sim *s)
 {
     store_restore_counts counts = { 0 };
     char why[256] = "";
@@ -165,7 +164,7 @@ bool sim_backup_make(sim *s)
             sim_reader_show(c);
         }
     }
-    if (!whole || !fits(s)) {
+    if (!whole || !sim_backup_fits(s)) {
         sim_backup_fini(s);
     }
     return s->backup != NULL;
@@ -239,7 +238,7 @@ bool sim_restore(sim *s)
         s->replaced[shard] = s->restored;
     }
     for (sim_op *op = s->ops; op; op = op->next_all) {
-        op->undone = op->state == OP_DONE && op->answered >= s->backup->at;
+        op->undone |= op->state == OP_DONE && op->answered >= s->backup->at;
     }
     for (size_t i = 0; i < s->n_nodes; i++) {
         s->nodes[i].draining = false;

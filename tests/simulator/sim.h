@@ -539,6 +539,7 @@ bool sim_backup_make(sim *s);
 /* Replaces one shard of the backup with that shard's current rows, as if the backup had copied this shard later than
  * the others. */
 bool sim_backup_again(sim *s, uint32_t shard);
+bool sim_backup_fits(sim *s); /* the backup's shards can be restored together, as `parley backup` checks at its end */
 /* Restarts all nodes on data restored from the backup. Later changes are lost, and every client resyncs. Returns false
  * if there is no backup or a membership operation is in progress. Several shards start paused, and reconcile. */
 bool sim_restore(sim *s);
