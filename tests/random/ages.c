@@ -14,6 +14,7 @@
 
 #define RECOVERED_MAX 2
 #define AUTHOR_CHATS 3
+#define MOVE_MS 5000
 
 typedef void action(ages *a);
 
@@ -328,15 +329,14 @@ static void refuse_restore_across_move(ages *a)
     const name id = any_id(a);
     const uint32_t from = sim_shard(s, id.s), to = (from + 1) % a->p->shards;
     sim_move_slot(s, sim_slot(s, id.s), to);
-    ages_calm(a);
-    if (sim_shard(s, id.s) != to) {
-        return; /* the leader has changed before it logged the request */
+    if (SIM_WAIT(s, MOVE_MS, sim_shard(s, id.s) == to)) { /* a change of the leader can lose the request */
+        ages_calm(a);
+        copy_again(a, plan_pick(a->p, 2) == 0 ? from : to);
+        if (sim_backup_fits(s)) {
+            sim_violation(s, "a restore accepts copies from before and after the move of slot %u", sim_slot(s, id.s));
+        }
+        a->p->refused++;
     }
-    copy_again(a, plan_pick(a->p, 2) == 0 ? from : to);
-    if (sim_backup_fits(s)) {
-        sim_violation(s, "a restore accepts copies from before and after the move of slot %u", sim_slot(s, id.s));
-    }
-    a->p->refused++;
     back_up(a);
 }
 
@@ -414,6 +414,7 @@ void plan_ages(plan *p)
     ages a = { .p = p };
     p->rough = plan_pick(p, 4) ? 1 + plan_pick(p, 80) : 0;
     p->spares_data = true;
+    p->spares_slots = true; /* only this file knows which shards may receive one */
     populate(&a);
     for (unsigned round = 0, rounds = plan_pick(p, 3) ? 1 : 2; round < rounds && !has_failed(&a); round++) {
         run_round(&a, round);
