@@ -233,7 +233,8 @@ static bool is_reader(const probe *pr, const sim_client *c)
 static bool may_have_lost_hiding(const sim_client *c)
 {
     for (const sim_op *op = c->ops; op != NULL; op = op->next) {
-        if (op->request->body_case == CLIENT__REQUEST__BODY_SETTINGS && op->request->settings->hide_read && op->undone) {
+        if (op->request->body_case == CLIENT__REQUEST__BODY_SETTINGS && op->request->settings->hide_read &&
+            op->undone) {
             return true;
         }
     }
