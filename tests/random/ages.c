@@ -377,6 +377,9 @@ static void run_round(ages *a, unsigned round)
     }
     play(a, act_send_or_move_back);
     ages_calm(a);
+    if (has_failed(a)) {
+        return; /* in a cluster that is stuck, each check would wait for its timeout */
+    }
     sim_settle(p->s);
     ages_check_slots(a);
     ages_check_restorable(a);
