@@ -42,6 +42,26 @@ static world start(void)
     return w;
 }
 
+/* Ann has blocked the returned client before its first message, so their direct chat is not in her list. */
+static sim_client *connect_blocked_stranger(const world *w, mesh_qid *direct)
+{
+    char user[32], id[64];
+    unsigned number = 0;
+    do {
+        snprintf(user, sizeof user, "eve%u", number++);
+        snprintf(id, sizeof id, "default/%s", user);
+        mesh_id_direct(ANN, id, direct);
+    } while (sim_shard(w->s, direct->s) != w->of_chats);
+    sim_client *ann = scenario_connect(w->s, "ann", "laptop", "edge1");
+    const sim_op *block = sim_block(ann, user, true);
+    WITHIN(w->s, WAIT_MS, block->state == OP_DONE);
+    sim_run(w->s, 1000);
+    sim_bye(ann);
+    sim_client *eve = scenario_connect(w->s, user, "phone", "edge1");
+    (void)scenario_acked(w->s, sim_send(eve, "ann", "blocked"), WAIT_MS);
+    return eve;
+}
+
 static void recover(const world *w)
 {
     sim_salvage_image(w->s, w->store, SIM_SALVAGE, w->kept_at);
@@ -57,15 +77,23 @@ static void erase(const world *w)
     WITHIN(w->s, WAIT_MS, sim_rows_with(w->s, CANARY) == 0);
 }
 
-static void assert_next_owner_finds_nothing(const world *w)
+static sim_client *assert_next_owner_lacks(const world *w, const char *chat)
 {
     sim_client *heir = sim_next_owner(w->s, "ann");
     sim_hello(heir, "edge1");
     WITHIN(w->s, WAIT_MS, sim_live(heir));
     assert_int_equal(heir->resync->n_chats, 0);
-    const sim_op *history = sim_history(heir, w->group, 0, 0, true, 10);
+    const sim_op *history = sim_history(heir, chat, 0, 0, true, 10);
     WITHIN(w->s, WAIT_MS, history->state != OP_WAITING);
     assert_int_equal(history->code, FAULT_NOT_FOUND);
+    return heir;
+}
+
+static void end(world *w)
+{
+    /* The checker of scenario_end expects every acknowledged text in history, including erased ones. */
+    assert_string_equal(sim_violations(w->s), "");
+    sim_destroy(&w->s);
 }
 
 TEST(repeated_erasure_deletes_the_returned_forwards_and_hands_the_chats_over)
@@ -76,8 +104,26 @@ TEST(repeated_erasure_deletes_the_returned_forwards_and_hands_the_chats_over)
     assert_true(sim_rows_with(w.s, CANARY) >= 2);
 
     erase(&w);
-    assert_next_owner_finds_nothing(&w);
-    /* The checker of scenario_end expects every acknowledged text in history, including erased ones. */
-    assert_string_equal(sim_violations(w.s), "");
-    sim_destroy(&w.s);
+    (void)assert_next_owner_lacks(&w, w.group);
+    end(&w);
+}
+
+TEST(returned_block_of_an_erased_user_is_lifted_without_giving_the_chat_to_the_next_owner)
+{
+    world w = start();
+    mesh_qid direct;
+    sim_client *eve = connect_blocked_stranger(&w, &direct);
+    const char *chat = mesh_qid_bare(direct.s);
+    w.kept_at = sim_salvage_keep(w.s, w.store);
+    erase(&w);
+    recover(&w);
+
+    erase(&w);
+    sim_client *heir = assert_next_owner_lacks(&w, chat);
+    const uint64_t seq = scenario_acked(w.s, sim_send(eve, "ann", "for the next owner"), WAIT_MS)->seq;
+    const sim_op *history = sim_history(heir, chat, 0, 0, true, 10);
+    WITHIN(w.s, WAIT_MS, history->state == OP_DONE);
+    assert_int_equal(history->answer->page->n_messages, 1);
+    assert_int_equal(history->answer->page->messages[0]->seq, seq);
+    end(&w);
 }
