@@ -91,17 +91,72 @@ static uint64_t reach_of(const cmd_extract_shard *shard)
     return cmd_catalog_reach(shard->base, &shard->path, shard->path.n_steps);
 }
 
-static const char *why_short(const cmd_extract_job *j, const cmd_catalog_path *path)
+/* Returns true if the run after a superseded path belongs to another generation of the shard. */
+static bool was_adopted(cmd_extract_job *j, const cmd_catalog_path *path)
+{
+    cmd_catalog_run *last = path->last, *next = last + 1;
+    return cmd_catalog_read_marker(&j->catalog, last) == MESH_OK &&
+           cmd_catalog_read_marker(&j->catalog, next) == MESH_OK &&
+           (next->marker->generation != last->marker->generation ||
+            next->marker->generation_id != last->marker->generation_id);
+}
+
+static const char *why_short(cmd_extract_job *j, const cmd_catalog_path *path)
 {
     if (!path->is_superseded) {
         return "ends before that time (an idle one advances only every 5 minutes)";
     }
-    return j->cut_ms != 0 ? "has a gap there (see `parley archive list`)" : "has no complete base after its last gap";
+    if (j->cut_ms != 0) {
+        return "has a gap there (see `parley archive list`)";
+    }
+    if (was_adopted(j, path)) {
+        return "was adopted by another copy of the cluster, which has not completed its first base; wait for that if "
+               "the copy is running, because its changes cannot be restored without it";
+    }
+    return "has no complete base after its last gap";
+}
+
+/* Returns the latest time up to time_ms that the shard's last base before it reaches, or time_ms without such a
+ * base. */
+static uint64_t reach_by(cmd_extract_job *j, uint32_t shard, uint64_t time_ms)
+{
+    size_t n;
+    cmd_catalog_run *runs = cmd_catalog_runs_of(&j->catalog, shard, &n);
+    for (size_t i = n; i > 0; i--) {
+        cmd_catalog_run *run = &runs[i - 1];
+        if (!run->has_base || run->is_skipped || cmd_catalog_read_base(&j->catalog, run) != MESH_OK ||
+            run->base->time_ms > time_ms) {
+            continue;
+        }
+        cmd_catalog_path path;
+        if (cmd_catalog_follow(&j->catalog, run, &path) == MESH_OK) {
+            time_ms = mesh_min(time_ms, cmd_catalog_reach(run, &path, path.n_steps));
+        }
+        free(path.steps);
+        break;
+    }
+    return time_ms;
+}
+
+/* A shard whose planned base is later than time_ms needs an earlier one, whose log may end before that time. */
+static uint64_t find_common_time(cmd_extract_job *j, uint64_t time_ms)
+{
+    uint64_t tried_ms;
+    do {
+        tried_ms = time_ms;
+        for (uint32_t i = 0; i < j->n_shards; i++) {
+            const cmd_catalog_run *base = j->shards[i].base;
+            if (base != NULL && base->base->time_ms > time_ms) {
+                time_ms = reach_by(j, i, time_ms);
+            }
+        }
+    } while (time_ms != tried_ms);
+    return time_ms;
 }
 
 /* Sets the time that the plan reaches. Fails if that is less than the operator has asked for, or than the archive
  * should have. */
-static bool check_reach(const cmd_extract_job *j)
+static bool check_reach(cmd_extract_job *j)
 {
     char problem[CMD_CATALOG_WHY + 64] = "";
     cmd_extract_report *report = &j->e->report;
@@ -123,7 +178,7 @@ static bool check_reach(const cmd_extract_job *j)
         report->has_later_gap |= s->path.is_superseded;
     }
     report->reached_ms = j->cut_ms != 0 ? j->cut_ms : reach_ms;
-    return problem[0] == '\0' || cmd_extract_plan_offer(j, problem, reach_ms);
+    return problem[0] == '\0' || cmd_extract_plan_offer(j, problem, find_common_time(j, reach_ms));
 }
 
 void cmd_extract_plan_forget(cmd_extract_job *j)

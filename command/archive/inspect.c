@@ -29,7 +29,8 @@ typedef struct inspection {
     cmd_damage damage;
     uint32_t shard;
     size_t windows;           /* of the current shard */
-    bool is_incomplete;       /* some shard has none */
+    bool is_superseded;       /* the last of them */
+    bool is_incomplete;       /* some shard lacks the base for its newest history */
     char dir[MESH_FILE_PATH]; /* for replays; empty if there is none */
     mesh_conf *archived;
     cmd_rebuild rebuild;
@@ -69,6 +70,7 @@ static void on_window(void *arg, const cmd_verify_window *w)
     printf("\n");
     (void)fflush(stdout);
     in->windows++;
+    in->is_superseded = w->is_superseded;
 }
 
 static cmd_rebuild *prepare_replay(void *arg, uint64_t from_ms)
@@ -109,6 +111,10 @@ static mesh_err inspect_shards(inspection *in)
         err = cmd_verify_shard(&verify, in->shard);
         if (err == MESH_OK && in->windows == 0) {
             printf("shard %" PRIu32 "  has no complete base, and cannot be restored\n", in->shard);
+            in->is_incomplete = true;
+        } else if (err == MESH_OK && in->is_superseded) {
+            printf("shard %" PRIu32 "  has no complete base after its last gap or adoption, so a restore needs --at\n",
+                   in->shard);
             in->is_incomplete = true;
         }
         in->from_ms = mesh_max(in->from_ms, in->newest.from_ms);

@@ -134,6 +134,7 @@ static mesh_err walk_window(walk *w)
     }
     w->window.from_ms = w->first->base->time_ms;
     w->window.to_ms = cmd_catalog_reach(w->first, &w->path, n);
+    w->window.is_superseded = w->path.is_superseded && n == w->path.n_steps && w->path.damage[0] == '\0';
     for (cmd_catalog_run *run = w->first; err == MESH_OK && run != NULL;) {
         err = next_base(w, w->path.last, &run);
     }

@@ -8,6 +8,7 @@ typedef struct cmd_verify_window { /* a span of time in which a shard can be res
     uint64_t from_ms, to_ms;
     uint64_t bases, compared; /* `compared` of them were reproduced from the one before */
     uint64_t base_bytes, log_bytes;
+    bool is_superseded; /* it ends at a gap or an adoption */
 } cmd_verify_window;
 
 typedef struct cmd_verify {

@@ -81,7 +81,7 @@ test('after `--at`, a cluster writes to the archive only after `adopt`, and both
   assert.match((await site.restore(t, '--at', iso(first))).text, /lacks the removals from there on/);
   const manifest = join(site.dir, named(site, /^bases/).at(-1));
   renameSync(manifest, `${manifest}.new`);
-  assert.match((await site.restore(t)).text, /no complete base after its last gap. The last good time/);
+  assert.match((await site.restore(t)).text, /has not completed its first base.* The last good time/);
   renameSync(`${manifest}.new`, manifest);
 
   await site.start();
