@@ -16,6 +16,7 @@ typedef const ProtobufCMessageDescriptor *row_type; /* NULL if a value is empty,
 /* The tables whose rows have one type. Some of their rows are empty, which decodes as any type. */
 static const row_type types[UINT8_MAX + 1] = {
     [STORE_TABLE_FORWARDS] = &store__forwards_row__descriptor,
+    [STORE_TABLE_FORWARD_ORIGIN] = &mesh__forwarded__descriptor,
     [STORE_TABLE_FOLLOWERS] = &store__followers_row__descriptor,
     [STORE_TABLE_THREAD_MEMBER] = &store__thread_member_row__descriptor,
     [STORE_TABLE_FOLLOWED] = &mesh__thread_state__descriptor,

@@ -511,6 +511,11 @@ void store_key_forwards(store_key *key, mesh_slot slot, const char *user, const 
     pair(key, STORE_TABLE_FORWARDS, slot, user, chat);
 }
 
+void store_key_forward_origin(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
+{
+    numbered(key, STORE_TABLE_FORWARD_ORIGIN, slot, chat, seq);
+}
+
 void store_key_thread_count(store_key *key, mesh_slot slot, const char *user)
 {
     one(key, STORE_TABLE_THREAD_COUNT, slot, user);

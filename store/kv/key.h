@@ -124,6 +124,7 @@ void store_key_followed(store_key *key, mesh_slot slot, const char *user, const 
 void store_key_followed_in(store_key *key, mesh_slot slot, const char *user, const char *chat);
 void store_key_thread_floor(store_key *key, mesh_slot slot, const char *user, const char *chat);
 void store_key_forwards(store_key *key, mesh_slot slot, const char *user, const char *chat); /* a prefix without chat */
+void store_key_forward_origin(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_thread_count(store_key *key, mesh_slot slot, const char *user);
 void store_key_active_threads(store_key *key, mesh_slot slot, const char *chat);
 void store_key_target(store_key *key, mesh_slot slot, const char *user, const char *device);

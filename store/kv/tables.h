@@ -51,6 +51,7 @@
     X(CHAIN_START,    '9',   MOVES,   NO_TEXT, 18,  false,   EITHER, WORK,     false)  \
     X(BAN_CLEANUP,    ':',   MOVES,   NO_TEXT, 0,   false,   USER,   WORK,     false)  \
     X(WEBHOOK_COPY,   ';',   MOVES,   TEXT,    0,   false,   CHAT,   WORK,     true)   \
+    X(FORWARD_ORIGIN, '<',   MOVES,   NO_TEXT, 20,  false,   CHAT,   OTHERS,   true)   \
     X(LINK_FLOOR,     '=',   MOVES,   NO_TEXT, 19,  false,   CHAT,   DERIVED,  false)  \
     X(TENANT_INDEX,   '@',   STAYS,   NO_TEXT, 0,   false,   NOBODY, NO_USER,  false)  \
     X(DUE,            'A',   MOVES,   NO_TEXT, 0,   false,   CHAT,   NO_USER,  false)  \

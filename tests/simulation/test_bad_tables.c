@@ -190,6 +190,9 @@ static bool invent_row(const world *w, char table, store_key *key)
     case STORE_TABLE_FORWARDS:
         store_key_forwards(key, bob.slot, bob.id, group.id);
         break;
+    case STORE_TABLE_FORWARD_ORIGIN:
+        store_key_forward_origin(key, group.slot, group.id, 1);
+        break;
     case STORE_TABLE_THREAD_FLOOR:
         store_key_thread_floor(key, bob.slot, bob.id, group.id);
         break;

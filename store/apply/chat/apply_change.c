@@ -32,6 +32,7 @@
 #include "store/apply/retention/due_index.h"
 #include "store/apply/search/search_index.h"
 #include "store/apply/user/chat_quota.h"
+#include "store/apply/user/erasure/forwards.h"
 #include "store/apply/user/inbox/inbox_legacy.h"
 #include "store/apply/user/state/hidden_messages.h"
 #include "store/apply/user/state/votes.h"
@@ -282,6 +283,7 @@ static mesh_fault erase(store_fsm *fsm, change *c)
     }
     bool hidden = store_reactions_clear(fsm, (store_message_ref){ c->chat, c->message });
     store_deleted_index_add(fsm, c->chat, c->entry, hidden);
+    store_forwards_forget(fsm, c->chat, c->message);
     rewrite_message(fsm, c);
     if (store_chat_has_pin(c->chat, c->message->seq)) {
         store_chat_unpin(c->chat, c->message->seq);

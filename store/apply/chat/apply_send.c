@@ -318,7 +318,7 @@ static void finish(store_fsm *fsm, const post *p, Mesh__Entry *entry, Mesh__Msg 
     store_chat *chat = p->chat;
     store_notices_posted(fsm, chat, entry);
     if (store_forwards_need_notice(fsm, entry)) {
-        store_forwards_notify(fsm, entry);
+        store_forwards_record(fsm, chat, entry);
     }
     if (entry->thread != 0) {
         store_followers_on_reply(fsm, chat, entry, store_reply_count(fsm, chat, entry), p->msg->follow_addressees);

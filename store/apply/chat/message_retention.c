@@ -22,6 +22,7 @@
 #include "store/apply/user/account.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/deleted_mark.h"
+#include "store/apply/user/erasure/forwards.h"
 #include "store/apply/user/inbox/inbox_retention.h"
 #include "store/apply/user/next_owner.h"
 
@@ -202,6 +203,7 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
         }
         changed = true;
         store_followers_on_expiry(fsm, chat, entry);
+        store_forwards_forget(fsm, chat, entry);
         stays ? tombstone_head(fsm, chat, entry) : drop_entry(fsm, chat, entry, scan.value.size);
         /* In a channel, limit the number of per-user reaction rows deleted here. A cleanup pass
          * (store/apply/channel/cleanup.h) deletes the rest. */

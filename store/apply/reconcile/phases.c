@@ -1,10 +1,13 @@
 /* The table of phases, and the scan that they share. */
 #include "store/apply/reconcile/phases.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "mesh/os/log.h"
+#include "mesh/version.h"
 #include "store/apply/reconcile/reconcile_chats.h"
+#include "store/apply/reconcile/reconcile_forwards.h"
 #include "store/apply/reconcile/reconcile_users.h"
 #include "store/kv/omap.h"
 
@@ -39,6 +42,18 @@ static const phase phases[] = {
         store_reconcile_chats_select_followers, NULL, store_reconcile_users_check_follow },
 };
 /* clang-format on */
+
+/* From level 17, STORE_PHASE(FOLLOWERS) continues with this table. A step's position shows which table it is in. */
+static const phase forwards = { STORE_TABLE_FORWARD_ORIGIN, OF_CHAT, store_reconcile_forwards_select, NULL,
+                                store_reconcile_forwards_apply };
+static_assert(STORE_TABLE_FOLLOWERS < STORE_TABLE_FORWARD_ORIGIN, "a round compares the positions of its shards");
+
+static const phase *phase_of(const Mesh__ReconcileStep *step)
+{
+    const bool is_in_forwards =
+        step->phase == STORE_PHASE(FOLLOWERS) && step->after.len > 0 && step->after.data[0] == forwards.table;
+    return is_in_forwards ? &forwards : &phases[step->phase];
+}
 
 /* The rows of a slot that is arriving or has left are not this shard's. */
 static bool owns(const store_fsm *fsm, const phase *p, mesh_slot slot)
@@ -102,7 +117,7 @@ static bool is_past_limit(const store_round *round, const store_scan *scan)
 mesh_ms store_phases_select(store_fsm *fsm, mesh_arena *arena, store_round *round, size_t enough)
 {
     Mesh__ReconcileStep all = round->steps[0];
-    const phase *p = &phases[all.phase];
+    const phase *p = phase_of(&all);
     if (p->table == 0 || (round->is_restore && all.phase == STORE_PHASE(COPIES))) {
         return 0;
     }
@@ -128,6 +143,9 @@ mesh_ms store_phases_select(store_fsm *fsm, mesh_arena *arena, store_round *roun
     }
     if (!store_fsm_close_scan(fsm, &scan)) {
         all.last = (ProtobufCBinaryData){ last->size, last->data };
+    } else if (p == &phases[STORE_PHASE(FOLLOWERS)] && fsm->level >= STORE_GROUP_LEVEL_V2_1) {
+        last->data[0] = (uint8_t)forwards.table; /* precedes all keys of that table */
+        all.last = (ProtobufCBinaryData){ 1, last->data };
     }
     distribute(&s, p, round);
     store_fsm_evict(fsm);
@@ -143,7 +161,7 @@ unsigned store_phases_percent(const store_fsm *fsm, const Mesh__ReconcileStep *s
     const unsigned current = (unsigned)step->after.data[1] << 8 | step->after.data[2];
     unsigned passed = 0, all = 0;
     for (mesh_slot slot = 0; slot < MESH_SLOTS; slot++) {
-        if (owns(fsm, &phases[step->phase], slot)) {
+        if (owns(fsm, phase_of(step), slot)) {
             passed += slot < current;
             all++;
         }
@@ -153,7 +171,7 @@ unsigned store_phases_percent(const store_fsm *fsm, const Mesh__ReconcileStep *s
 
 bool store_phases_needs_answer(const Mesh__ReconcileStep *step)
 {
-    return phases[step->phase].answer != NULL && step->n_items > 0;
+    return phase_of(step)->answer != NULL && step->n_items > 0;
 }
 
 static bool is_valid_item(const phase *p, const Mesh__ReconcileItem *item)
@@ -168,7 +186,7 @@ bool store_phases_validate(const Mesh__ReconcileStep *step)
         step->last.len > STORE_KEY_MAX) {
         return false;
     }
-    const phase *p = &phases[step->phase];
+    const phase *p = phase_of(step);
     size_t i = 0;
     while (i < step->n_items && p->table != 0 && is_valid_item(p, step->items[i])) {
         i++;
@@ -178,7 +196,7 @@ bool store_phases_validate(const Mesh__ReconcileStep *step)
 
 Mesh__ReconcileStep *store_phases_answer(store_fsm *fsm, mesh_arena *arena, const Mesh__ReconcileStep *query)
 {
-    const phase *p = &phases[query->phase];
+    const phase *p = phase_of(query);
     Mesh__ReconcileStep *step = mesh_arena_alloc(arena, sizeof *step);
     *step = *query;
     step->items = mesh_arena_alloc(arena, (query->n_items + 1) * sizeof *step->items);
@@ -197,7 +215,7 @@ Mesh__ReconcileStep *store_phases_answer(store_fsm *fsm, mesh_arena *arena, cons
 
 void store_phases_apply(store_fsm *fsm, const Mesh__ReconcileStep *step)
 {
-    const phase *p = &phases[step->phase];
+    const phase *p = phase_of(step);
     for (size_t i = 0; i < step->n_items && fsm->error == MESH_OK; i++) {
         const Mesh__ReconcileItem *item = step->items[i];
         if (owns(fsm, p, mesh_id_slot(fsm->hash_key, p->owner == OF_USER ? item->user : item->chat))) {

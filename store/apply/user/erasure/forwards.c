@@ -15,18 +15,45 @@ bool store_forwards_need_notice(const store_fsm *fsm, const Mesh__Entry *message
     return fsm->level >= STORE_GROUP_LEVEL_V2 && message->forwarded != NULL;
 }
 
-void store_forwards_notify(store_fsm *fsm, const Mesh__Entry *message)
+void store_forwards_notify(store_fsm *fsm, char *chat, uint64_t seq, const Mesh__Forwarded *origin)
 {
-    const Mesh__Forwarded *origin = message->forwarded;
     Mesh__ForwardNotice notice = MESH__FORWARD_NOTICE__INIT;
-    notice.seq = message->seq;
+    notice.seq = seq;
     /* The ts_ms of an imported message can precede an erasure that came before its import. */
     notice.origin_ms = origin->origin_id != 0 ? store_trusted_time_of_id(origin->origin_id) : origin->ts_ms;
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.to = origin->sender;
-    marks.chat = message->chat;
+    marks.chat = chat;
     marks.forward = &notice;
     store_notice_enqueue(fsm, &marks);
+}
+
+static bool has_origin_row(const store_fsm *fsm, const Mesh__Entry *message)
+{
+    return fsm->level >= STORE_GROUP_LEVEL_V2_1 && message->forwarded != NULL;
+}
+
+void store_forwards_record(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *message)
+{
+    store_forwards_notify(fsm, message->chat, message->seq, message->forwarded);
+    if (has_origin_row(fsm, message)) {
+        Mesh__Forwarded row = MESH__FORWARDED__INIT;
+        row.sender = message->forwarded->sender;
+        row.ts_ms = message->forwarded->ts_ms;
+        row.origin_id = message->forwarded->origin_id;
+        store_key key;
+        store_key_forward_origin(&key, chat->slot, chat->id, message->seq);
+        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
+    }
+}
+
+void store_forwards_forget(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *message)
+{
+    if (has_origin_row(fsm, message)) {
+        store_key key;
+        store_key_forward_origin(&key, chat->slot, chat->id, message->seq);
+        store_rows_remove(fsm->rows, &key);
+    }
 }
 
 /* A recovery of the chat's shard can undo a visit, and the next erasure must then find the chat again. */

@@ -12,6 +12,10 @@
  * From level 17, the rows stay and include those late forwards. A recovery of a chat's shard can restore deleted
  * forwards, so each later erasure visits the chat again. Below that level, the report deletes the row.
  *
+ * A recovery of the author's shard can lose rows. From level 17, the chat therefore keeps the origin of each forward in
+ * a row of its own (table '<'), from which it repeats the notice (store/apply/reconcile/reconcile_forwards.h). If the
+ * user has been erased meanwhile, that notice is a late one.
+ *
  * The user can return with a new token. The forward of a message from after the erasure's start is only recorded, and
  * a row that has grown during its visit stays for the next erasure. A visit deletes all forwards in its range, though,
  * so such a forward is deleted if it is recorded before the erasure reaches its row. That is intended: the erasure also
@@ -23,7 +27,11 @@
 
 /* These two functions run on the chat's shard, the second after the message has been appended. */
 bool store_forwards_need_notice(const store_fsm *fsm, const Mesh__Entry *message);
-void store_forwards_notify(store_fsm *fsm, const Mesh__Entry *message);
+void store_forwards_record(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *message);
+/* Sends the notice of the forward at `seq`. Repeating it is harmless. */
+void store_forwards_notify(store_fsm *fsm, char *chat, uint64_t seq, const Mesh__Forwarded *origin);
+/* Call for any message before its deletion or expiry removes its content. */
+void store_forwards_forget(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *message);
 
 /* Applies Marks.forward on the author's shard. */
 void store_forwards_apply_notice(store_fsm *fsm, const Mesh__Marks *marks);

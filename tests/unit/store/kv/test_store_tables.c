@@ -16,13 +16,13 @@ static void assert_tables(store_tables_set set, const char *expected)
 
 TEST(slot_moves_and_deletes_its_tables_in_key_order)
 {
-    assert_tables(STORE_TABLES_MOVED, "0123456789:;=ABCDFHIJKLMNPQRSTUWZ_abcdhijklmnpqrtuvwyz");
-    assert_tables(STORE_TABLES_SLOT_DELETED, "0123456789:;=ABCDFHIJKLMNPQRSTUWZ_abcdhijklmnpqrtuvwyz~");
+    assert_tables(STORE_TABLES_MOVED, "0123456789:;<=ABCDFHIJKLMNPQRSTUWZ_abcdhijklmnpqrtuvwyz");
+    assert_tables(STORE_TABLES_SLOT_DELETED, "0123456789:;<=ABCDFHIJKLMNPQRSTUWZ_abcdhijklmnpqrtuvwyz~");
 }
 
 TEST(chat_deletion_keeps_its_order)
 {
-    assert_tables(STORE_TABLES_CHAT_DELETED, "2SmdnrtWRBPUCD_169=");
+    assert_tables(STORE_TABLES_CHAT_DELETED, "2SmdnrtWRBPUCD_169=<");
 }
 
 TEST(purge_covers_the_tables_with_text)

@@ -2,6 +2,7 @@
 #include "store/apply/user/erasure/erase.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/retention.h"
 #include "tests/fixtures/store/subscribers.h"
 #include "tests/fixtures/store/two_shards.h"
 
@@ -217,6 +218,35 @@ TEST(request_restarts_a_running_erasure_only_after_a_recovery)
     assert_true(second > first);
     assert_int_equal(erase(&w, false)->number, second);
     pair_destroy(w.p);
+}
+
+TEST(chat_keeps_the_origin_of_a_forward_only_after_finalize_and_until_its_deletion)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V2);
+    world w = world_new();
+    forward(&w, w.group, CANARY);
+    assert_int_equal(fixture_rows(w.chats, "<"), 0);
+    pair_raise_level(w.p, STORE_GROUP_LEVEL_V2_1);
+    forward(&w, w.group, CANARY);
+    pair_settle(w.p);
+    assert_int_equal(fixture_rows(w.chats, "<"), 1);
+    erase_and_wait(&w);
+    assert_int_equal(fixture_rows(w.chats, "<"), 0);
+    pair_destroy(w.p);
+}
+
+TEST(origin_of_a_forward_expires_with_it)
+{
+    harness *r = fixture_ready();
+    fixture_keep_days(r, "1");
+    ASSERT_KIND(fixture_create(r, "bob", "g", "c", "cyd", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    const world w = { .chats = r, .ann = "ann" };
+    forward(&w, "g", CANARY);
+    forward(&w, "g", CANARY); /* the last entry becomes a tombstone */
+    assert_int_equal(fixture_rows(r, "<"), 2);
+    fixture_pass_days(r, 2);
+    assert_int_equal(fixture_rows(r, "<"), 0);
+    fixture_destroy(r);
 }
 
 TEST(forwards_are_recorded_only_after_finalize)
