@@ -151,7 +151,10 @@ TEST(repair_keeps_a_forward_of_the_next_owner)
     world w = start();
     forward(&w, w.source, w.seq);
     erase(&w);
-    const mesh_ms kept_at = sim_salvage_keep(w.s, w.store);
+    sim_run(w.s, 3000);
+    sim_disk_keep_at(w.s, w.store); /* sim_salvage_keep would wait for the erased user to log in */
+    sim_heal_present(w.s);
+    const mesh_ms kept_at = sim_now(w.s);
     sim_client *heir = sim_next_owner(w.s, "ann");
     sim_hello(heir, "edge1");
     WITHIN(w.s, WAIT_MS, sim_live(heir));
