@@ -88,6 +88,15 @@ void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh
 
 /* ---- single requests ---- */
 
+/* Imported history has a sender name only from `as_name`, so that readers otherwise see the author's current name. */
+static void drop_name_of_import(edge_session *s, const Client__Request *request)
+{
+    if (!s->web->as_name && ((unsigned)edge_request_types_permissions(request) & EDGE_RIGHT_IMPORT) != 0) {
+        free(s->name);
+        s->name = NULL;
+    }
+}
+
 static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
                          const Client__Request *request)
 {
@@ -102,6 +111,7 @@ static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s
                                                       : "This request can carry a secret and must be sent with POST.");
         s->web->status = 405;
     } else {
+        drop_name_of_import(s, request);
         edge_dispatch(turn, core, s, request);
     }
 }

@@ -247,7 +247,7 @@ static void make_key(world *w, char key[EDGE_API_KEY_MAX + 1])
 {
     edge_api_keys keys = { .n = 1 };
     keys.all[0] = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .created = "2026-01-31" };
-    assert_true(edge_permissions_parse("read,send,as", &keys.all[0].rights));
+    assert_true(edge_permissions_parse("read,send,import,as", &keys.all[0].rights));
     edge_api_key_generate(&keys.all[0], key);
     edge_core_set_api_keys(w->core, &keys);
 }
@@ -286,6 +286,20 @@ EDGE_TEST(message_has_the_current_name_of_its_sender)
     expect_sent_as(w, "E");
     call(w, 7, "chats", "", key); /* `chats` needs no sender name, so the edge looks none up */
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
+}
+
+EDGE_TEST(imported_message_has_a_name_only_from_as_name)
+{
+    world *w = *state;
+    char key[EDGE_API_KEY_MAX + 1], evelyn[] = "Evelyn";
+    make_key(w, key);
+#define OLD "\"as\":\"eve\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"hi\",\"ts_ms\":1500000000000"
+    call(w, 1, "send", "{" OLD "}", key);
+    answer_named(w, evelyn);
+    assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_PAST)->send_past->user_name, "");
+    call(w, 2, "send", "{" OLD ",\"as_name\":\"E\"}", key);
+    assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_PAST)->send_past->user_name, "E");
+#undef OLD
 }
 
 EDGE_TEST(read_with_as_waits_for_the_erasure_of_its_user)
