@@ -45,6 +45,12 @@ store_ban_state store_bans_get(store_fsm *fsm, const store_chat *chat, const cha
     return ban->mute ? STORE_BAN_MUTED : STORE_BAN_BANNED;
 }
 
+bool store_bans_has_removed(store_fsm *fsm, const store_chat *chat, const char *user)
+{
+    const Mesh__Ban *ban = chat->n_bans > 0 ? find(fsm, chat, user) : NULL;
+    return ban != NULL && !ban->mute && ban->was_member;
+}
+
 /* Like store_bans_get for the user who sent the current request. Admin access overrides a ban. */
 static store_ban_state requester_state(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t now_ms)
 {

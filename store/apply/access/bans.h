@@ -21,6 +21,9 @@ store_ban_state store_bans_get(store_fsm *fsm, const store_chat *chat, const cha
 /* Returns the user's ban or mute at now_ms, or NULL. The result is valid until the next call into this module. */
 const Mesh__Ban *store_bans_current(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t now_ms);
 
+/* Returns true if a stored ban, which may have ended, has removed the user from the chat. */
+bool store_bans_has_removed(store_fsm *fsm, const store_chat *chat, const char *user);
+
 /* Returns what the affected user may know about `ban`, allocated in arena. NULL gives RESTRICTION_NONE. */
 Mesh__Restriction *store_bans_describe(mesh_arena *arena, const Mesh__Ban *ban);
 

@@ -2,7 +2,25 @@
 #include "store/apply/access/link_floor.h"
 
 #include "mesh/version.h"
+#include "store/apply/access/bans.h"
 #include "store/apply/access/invite_rows.h"
+#include "store/apply/common/entry.h"
+
+static const Store__LinkFloorRow *load(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
+{
+    store_key key;
+    store_key_link_floor(&key, chat->slot, chat->id, user);
+    return store_row_load(fsm, &key, &store__link_floor_row__descriptor, arena);
+}
+
+static void save(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t number)
+{
+    Store__LinkFloorRow row = STORE__LINK_FLOOR_ROW__INIT;
+    row.number = number;
+    store_key key;
+    store_key_link_floor(&key, chat->slot, chat->id, user);
+    store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
+}
 
 uint64_t store_link_floor_next_number(store_fsm *fsm, store_chat *chat)
 {
@@ -19,20 +37,52 @@ void store_link_floor_raise(store_fsm *fsm, const store_chat *chat, char *const 
     if (n == 0 || fsm->level < STORE_GROUP_LEVEL_V2_1 || !store_invite_rows_exist(fsm, chat)) {
         return;
     }
-    Store__LinkFloorRow row = STORE__LINK_FLOOR_ROW__INIT;
-    row.number = chat->last_link + 1;
     for (size_t i = 0; i < n; i++) {
-        store_key key;
-        store_key_link_floor(&key, chat->slot, chat->id, users[i]);
-        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
+        save(fsm, chat, users[i], chat->last_link + 1);
     }
+}
+
+void store_link_floor_on_unban(store_fsm *fsm, const store_chat *chat, const char *user)
+{
+    if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && store_bans_has_removed(fsm, chat, user) &&
+        store_invite_rows_exist(fsm, chat) && load(fsm, fsm->arena, chat, user) == NULL) {
+        save(fsm, chat, user, 1);
+    }
+}
+
+uint64_t store_link_floor_departure(const store_chat *chat, const char *user)
+{
+    const store_member *member = store_chat_member(chat, user);
+    if (member == NULL || store_member_present(member)) {
+        return 0;
+    }
+    const uint64_t seq = store_member_end(member, chat->head_seq);
+    return seq > chat->deleted_seq && seq > chat->expired_seq ? seq : 0;
+}
+
+/* A former member's last entry is never cold. If it is unreadable, this returns true, so that the request fails. */
+static bool departed_by_removal(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
+{
+    const uint64_t seq = store_link_floor_departure(chat, user);
+    if (seq == 0) {
+        return false;
+    }
+    Mesh__Entry *entry;
+    const mesh_err err = store_entry_read_unresolved(fsm, arena, chat->slot, chat->id, seq, STORE_ON_COLD_FAIL, &entry);
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        fsm->error = MESH_CORRUPT;
+    }
+    return err != MESH_OK || entry->kind == MESH__ENTRY_KIND__ENTRY_REMOVED;
 }
 
 bool store_link_floor_admits(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user,
                              const Mesh__Invite *invite)
 {
-    store_key key;
-    store_key_link_floor(&key, chat->slot, chat->id, user);
-    const Store__LinkFloorRow *row = store_row_load(fsm, &key, &store__link_floor_row__descriptor, arena);
-    return row != NULL ? invite->number >= row->number : fsm->error == MESH_OK;
+    const Store__LinkFloorRow *row = load(fsm, arena, chat, user);
+    if (row != NULL) {
+        return invite->number >= row->number;
+    }
+    const bool was_removed = fsm->level >= STORE_GROUP_LEVEL_V2_1 && invite->number == 0 &&
+                             (store_bans_has_removed(fsm, chat, user) || departed_by_removal(fsm, arena, chat, user));
+    return !was_removed && fsm->error == MESH_OK;
 }

@@ -7,6 +7,7 @@
 #include "mesh/version.h"
 #include "store/apply/access/bans.h"
 #include "store/apply/access/invite_rows.h"
+#include "store/apply/access/link_floor.h"
 #include "store/apply/admission/ban_notice.h"
 #include "store/apply/admission/moderator.h"
 #include "store/apply/channel/roster.h"
@@ -201,6 +202,7 @@ void store_apply_ban(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     bool was_member = store_ban_notice_was_member(fsm, chat, set->ban->user);
     if (set->off) {
         store_invite_rows_prune(fsm, chat);
+        store_link_floor_on_unban(fsm, chat, set->ban->user);
         store_bans_remove(fsm, chat, set->ban->user);
     } else if (!impose(fsm, chat, msg, was_member, answer)) {
         return;

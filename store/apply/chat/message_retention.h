@@ -7,9 +7,9 @@
  *
  * Danger: an owner may mistype a period, and deleted messages cannot be restored. A shorter period therefore takes
  * effect only after STORE_RETENTION_RULES_GRACE_MS, while a longer one applies immediately. A chat entry announces the
- * new period to the members, and the change can be reverted in the meantime. In a direct chat, either user may set the
- * period, but a shorter period does not take effect while one user blocks the other. This keeps a blocked user from
- * deleting messages that the other user may need as evidence.
+ * new period to the members, and the change can be reverted in the meantime. In a direct chat, a shorter period does
+ * not take effect while one user blocks the other, who may need the messages as evidence. From level 17, only the
+ * backend can shorten that period.
  *
  * A chat's entries are deleted from the oldest onward, along with their dedupe rows, reactions, thread index rows and
  * pins. store_chat.expired_seq is the last deleted seq. Entries up to that seq count as expired, not as lost data:

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/base/num.h"
+#include "store/apply/access/link_floor.h"
 #include "store/apply/chat/former_notices.h"
 #include "store/apply/notice/notice.h"
 #include "store/apply/user/state/state_feed.h"
@@ -183,6 +184,10 @@ void store_predict_member_link(store_prediction *p, const store_chat *chat, cons
     store_prediction_row(p, &key);
     store_key_link_floor(&key, chat->slot, chat->id, join->user);
     store_prediction_row(p, &key);
+    const uint64_t departure = store_link_floor_departure(chat, join->user);
+    if (departure != 0) {
+        store_prediction_entries(p, chat, departure, 1);
+    }
 }
 
 bool store_predict_member_subscribers(store_prediction *p, const store_chat *chat, const char *after, uint64_t n)

@@ -7,6 +7,7 @@
 #include "store/apply/user/erasure/erase.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/retention.h"
 #include "tests/fixtures/store/state.h"
 #include "tests/fixtures/store/store.h"
 #include "tests/fixtures/store/subscribers.h"
@@ -320,6 +321,68 @@ TEST(removal_voids_a_link_only_after_finalize)
     fixture_raise_level(r, STORE_GROUP_LEVEL_V2_1);
     edit_members(r, "ann", MESH__EDIT_OP__EDIT_REMOVE, "bob");
     ASSERT_FAULT(join(r, "bob", 1), FAULT_NOT_FOUND);
+    fixture_destroy(r);
+}
+
+/* Returns a chat of the previous release that has link 1. bob was removed from it, and cat has left. */
+static harness *with_earlier_removal(bool channel)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V2);
+    harness *r = with_chat(channel);
+    ASSERT_KIND(set_invite(r, "ann", 1, 0, 0, false), INVITE_LIST);
+    edit_members(r, "ann", MESH__EDIT_OP__EDIT_REMOVE, "bob");
+    edit_members(r, "cat", MESH__EDIT_OP__EDIT_LEAVE, "");
+    return r;
+}
+
+TEST(removal_before_finalize_voids_only_the_links_from_before_finalize)
+{
+    harness *r = with_earlier_removal(false);
+    edit_members(r, "ann", MESH__EDIT_OP__EDIT_ADD, "dan");
+    edit_members(r, "ann", MESH__EDIT_OP__EDIT_REMOVE, "dan");
+    edit_members(r, "ann", MESH__EDIT_OP__EDIT_ADD, "dan");
+    edit_members(r, "dan", MESH__EDIT_OP__EDIT_LEAVE, "");
+    fixture_raise_level(r, STORE_GROUP_LEVEL_V2_1);
+    evict_chat(r);
+    ASSERT_FAULT(join_as(r, "bob", 1, NULL), FAULT_NOT_FOUND);
+    ASSERT_FAULT(join(r, "bob", 1), FAULT_NOT_FOUND);
+    ASSERT_KIND(join(r, "cat", 1), CHAT_LIST);
+    ASSERT_KIND(join(r, "dan", 1), CHAT_LIST);
+    ASSERT_KIND(set_invite(r, "ann", 2, 0, 0, false), INVITE_LIST);
+    ASSERT_KIND(join(r, "bob", 2), CHAT_LIST);
+    fixture_destroy(r);
+}
+
+TEST(ban_before_finalize_voids_the_links_of_a_subscriber_after_it_has_ended)
+{
+    harness *r = with_earlier_removal(true);
+    edit_members(r, "ann", MESH__EDIT_OP__EDIT_ADD, "dan eve fay");
+    ASSERT_KIND(ban(r, "ann", "dan", 1000, 0), SENT);
+    ASSERT_KIND(ban(r, "ann", "eve", 0, 0), SENT);
+    ASSERT_KIND(ban(r, "ann", "fay", 1000, MUTE), SENT);
+    edit_members(r, "fay", MESH__EDIT_OP__EDIT_LEAVE, "");
+    fixture_raise_level(r, STORE_GROUP_LEVEL_V2_1);
+    ASSERT_KIND(set_invite(r, "ann", 2, 0, 0, false), INVITE_LIST);
+    ASSERT_KIND(ban(r, "ann", "eve", 0, OFF), SENT);
+    fixture_sleep(r, 1000);
+    ASSERT_FAULT(join(r, "dan", 1), FAULT_NOT_FOUND);
+    ASSERT_FAULT(join(r, "eve", 1), FAULT_NOT_FOUND);
+    ASSERT_KIND(join(r, "cat", 1), CHAT_LIST);
+    ASSERT_KIND(join(r, "fay", 1), CHAT_LIST);
+    ASSERT_KIND(join(r, "dan", 2), CHAT_LIST);
+    ASSERT_KIND(join(r, "eve", 2), CHAT_LIST);
+    fixture_destroy(r);
+}
+
+TEST(earlier_link_admits_a_former_member_whose_departure_has_expired)
+{
+    harness *r = with_earlier_removal(false);
+    ASSERT_KIND(post(r, "ann"), SENT);
+    fixture_raise_level(r, STORE_GROUP_LEVEL_V2_1);
+    fixture_keep_days(r, "1");
+    fixture_pass_days(r, 3);
+    assert_int_equal(fixture_rows(r, "m"), 1);
+    ASSERT_KIND(join(r, "cat", 1), CHAT_LIST);
     fixture_destroy(r);
 }
 
