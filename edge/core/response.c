@@ -14,6 +14,7 @@
 #include "edge/handler/policy.h"
 #include "edge/handler/profiles.h"
 #include "edge/inbox/attach.h"
+#include "edge/inbox/delivery.h"
 #include "edge/inbox/state_feed.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/limit/rate_user.h"
@@ -331,6 +332,7 @@ static void put_fault(const edge_ctx *ctx, const Mesh__Fault *fault)
     mesh_fault code = mesh_fault_get(fault->code)->code;
     if (ctx->id == 0) {
         edge_session_unanswered(ctx->turn, ctx->core, ctx->session, ctx->id);
+        edge_delivery_resume(ctx->core, ctx->session);
     } else if (fault->restriction != NULL && fault->place == 0) {
         edge_session_restricted(ctx->turn, ctx->core, ctx->session, ctx->id, code, fault->restriction);
     } else if (day != NULL) {
@@ -393,9 +395,8 @@ static void put_answer(const edge_ctx *ctx, const Mesh__Msg *msg)
         put_who(ctx, msg->who_list);
         break;
     case MESH__MSG__BODY_STATE_PAGE:
-        if (edge_state_feed_page(ctx->turn, ctx->core, ctx->session, msg->state_page)) {
-            edge_attach_again(ctx->core, ctx->session);
-        }
+        edge_state_feed_page(ctx->turn, ctx->core, ctx->session, msg->state_page);
+        edge_delivery_resume(ctx->core, ctx->session);
         break;
     case MESH__MSG__BODY_DONE:
         if (msg->done->stream != NULL) {
@@ -524,6 +525,7 @@ void edge_response_expire(const mesh_turn *turn, edge_core *core)
             edge_pending_release(turn, core, s);
             mesh_stats_add(core->stats, EDGE_METRIC_EXPIRED, 1);
             edge_session_unanswered(turn, core, s, id);
+            edge_delivery_resume(core, s);
         }
     }
 }

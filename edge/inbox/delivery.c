@@ -12,6 +12,7 @@
 #include "edge/session/auth_gate.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
+#include "edge/session/http_types.h"
 #include "edge/upstream/pending.h"
 #include "mesh/msg/entry_blank.h"
 #include "mesh/msg/stream_entry.h"
@@ -50,6 +51,9 @@ static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, con
         edge_session_push(turn, core, s, edge_client_event_form(s, live->entry), inbox_seq);
     }
     s->forwarded = inbox_seq;
+    if (s->web != NULL) {
+        s->web->deferred_bytes = 0;
+    }
     edge_acks_expect(s, live->entry);
     raise_head(s, inbox_seq);
     mesh_stats_add(core->stats, EDGE_METRIC_PUSHED, 1);
@@ -92,6 +96,17 @@ void edge_delivery_live(const mesh_turn *turn, edge_core *core, mesh_peer from, 
             forward(turn, core, s, live, inbox_seq);
             edge_focus_entry(core, s, live->entry);
         }
+    }
+}
+
+void edge_delivery_resume(edge_core *core, edge_session *s)
+{
+    if (!s->has_deferred_entries || s->awaited_state_seq > 0) {
+        return;
+    }
+    s->has_deferred_entries = false;
+    if (s->attach_state == EDGE_ATTACH_DONE) {
+        edge_attach_again(core, s);
     }
 }
 

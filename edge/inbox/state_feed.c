@@ -8,6 +8,7 @@
 #include "edge/presence/presence.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
+#include "edge/session/http_types.h"
 #include "edge/upstream/pending.h"
 #include "mesh/base/num.h"
 
@@ -81,6 +82,14 @@ static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, Mes
     edge_session_put_delayed(turn, core, s, &event);
 }
 
+static void defer_entries(edge_session *s)
+{
+    s->awaited_state_seq = s->state_head;
+    if (s->web != NULL && s->web->patient && s->forwarded < s->head) {
+        s->web->deferred_bytes = EDGE_SENDQ_MAX / 2; /* a full queue would postpone the state's next page */
+    }
+}
+
 void edge_state_feed_attached(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Attached *attached,
                               bool first)
 {
@@ -102,7 +111,7 @@ void edge_state_feed_attached(const mesh_turn *turn, edge_core *core, edge_sessi
         read_next_page(turn, core, s);
     }
     if (first && attached->has_blocks && !attached->resync && s->state_read != EDGE_STATE_READ_NONE) {
-        s->awaited_state_seq = s->state_head;
+        defer_entries(s);
     }
 }
 
@@ -166,12 +175,10 @@ static void take_page(const mesh_turn *turn, edge_core *core, edge_session *s, c
     }
 }
 
-bool edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StatePage *page)
+void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StatePage *page)
 {
     take_page(turn, core, s, page);
-    if (s->awaited_state_seq == 0 || (s->state_seq < s->awaited_state_seq && s->state_read != EDGE_STATE_READ_NONE)) {
-        return false;
+    if (s->state_seq >= s->awaited_state_seq || s->state_read == EDGE_STATE_READ_NONE) {
+        s->awaited_state_seq = 0;
     }
-    s->awaited_state_seq = 0;
-    return s->has_deferred_entries && s->attach_state == EDGE_ATTACH_DONE;
 }

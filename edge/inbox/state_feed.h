@@ -8,6 +8,8 @@
  *
  * A returning device needs the current block list before it shows new messages. If its user has ever blocked another
  * user, the edge therefore drops inbox entries until it has sent the missed changes, and then attaches again.
+ * A patient long poll waits for the first entry. Its next poll may reach another edge, so it would otherwise receive
+ * only state for as long as the state keeps changing.
  *
  * Recovery relies on SessionHeads, the router's periodic report of each session's latest positions:
  * - If a change is lost between router and edge, the next report has a later state_seq.
@@ -23,8 +25,7 @@ void edge_state_feed_attached(const mesh_turn *turn, edge_core *core, edge_sessi
                               bool first);
 void edge_state_feed_update(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__StateNews *news);
 void edge_state_feed_head(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Target *head);
-/* Handles a page of state changes from the store. If the read fails, edge_session_unanswered is called instead.
- * Returns true if the session must attach again, to get the inbox entries that have waited for the page. */
-bool edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StatePage *page);
+/* Handles a page of state changes from the store. If the read fails, edge_session_unanswered is called instead. */
+void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__StatePage *page);
 
 #endif

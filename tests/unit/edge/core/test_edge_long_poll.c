@@ -285,6 +285,25 @@ EDGE_TEST(patient_poll_waits_for_events_after_welcome)
     }
 }
 
+EDGE_TEST(patient_poll_gets_the_entries_that_wait_for_the_state)
+{
+    world *w = *state;
+    poll(w, 1, w->token,
+         "{\"type\":\"hello\",\"device\":\"tab\",\"features\":[\"state\"],\"patient\":true,"
+         "\"cursor\":{\"era\":\"" ERA_TEXT "\",\"inbox_seq\":10,\"state_seq\":4}}");
+    attached(w, ROUTER1, (attached_as){ .head = 11, .after = 10, .state_head = 6, .has_blocks = true });
+    Mesh__StatePage page = MESH__STATE_PAGE__INIT;
+    page.era = ERA;
+    page.head = 6;
+    MESH_MSG(msg, STATE_PAGE, state_page, &page);
+    answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_READ)->corr, &msg);
+    assert_int_equal(reply(w, 1, NULL), 0);
+    edge_session_id id = TAILQ_LAST(&w->core->all, edge_session_list)->id;
+    live(w, ROUTER1, &id, 1, 11, "hi");
+    assert_int_equal(reply(w, 1, NULL), 200);
+    assert_true(output_has(w, "\"state_seq\":6") && output_has(w, "\"inbox_seq\":11"));
+}
+
 /* Starts a session and queues a message for it. Then polls with a new token, which the store has not checked yet. */
 static void poll_with_new_token(world *w, last *has)
 {

@@ -154,6 +154,29 @@ EDGE_TEST(entries_stop_waiting_if_the_store_lacks_the_state)
     assert_non_null(strstr(read_output(w, id), "greeting"));
 }
 
+EDGE_TEST(entries_are_requested_at_once_if_the_state_read_fails)
+{
+    world *w = *state;
+    edge_session_id id = return_with_blocks(w);
+    uint64_t corr = reads_after(w, 4);
+    live(w, ROUTER1, &id, 1, 11, "greeting");
+    fault(w, ROUTER1, corr, FAULT_BUSY);
+    edge_turn(w);
+    assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->after, 10);
+}
+
+EDGE_TEST(entries_do_not_wait_without_the_feature_state)
+{
+    world *w = *state;
+    edge_session_id id = open_socket(w, EDGE_JSON, w->token);
+    send_json(w, id,
+              "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\",\"cursor\":{\"era\":\"" ERA_TEXT
+              "\",\"inbox_seq\":10}}");
+    attached(w, ROUTER1, (attached_as){ .head = 11, .after = 10, .state_head = 6, .has_blocks = true });
+    live(w, ROUTER1, &id, 1, 11, "greeting");
+    assert_non_null(strstr(read_output(w, id), "greeting"));
+}
+
 EDGE_TEST(gap_is_filled_by_reading_pages)
 {
     world *w = *state;
