@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { ChatCache } from '../../web/client/chat_cache.js';
 import { Client } from '../../web/client/offline/node.js';
 import { HiddenRequests } from '../../web/client/view/blocked.js';
 import { BlockedReactions } from '../../web/client/view/blocked_reactions.js';
+import { previewOf } from '../../web/client/view/chat_list.js';
 import { keepGroupLabels } from '../../web/client/view/group_labels.js';
 import { Names } from '../../web/client/view/names.js';
 import { titleOf } from '../../web/client/view/titles.js';
@@ -77,6 +79,65 @@ test("a blocked user's reactions never show, whether or not the device has their
 
   await lea.block('mal', false);
   assert.equal(new BlockedReactions({ client: lea }).visible(messages[0]), messages[0].reactions);
+});
+
+/** A client whose device has a group's entries from the seq 5000 on. Every page of its server is full. */
+function recordingClient(blocked) {
+  const calls = [];
+  const old = { kind: 'reacted', seq: 2, refSeq: 1, sender: 'bob', reaction: '👍' };
+  const client = {
+    user: 'lea',
+    me: { blocked },
+    connection: { live: true },
+    chat: () => ({ kind: 'group' }),
+    async storedReactions() {
+      calls.push('stored');
+      return { entries: [], from: 5000 };
+    },
+    async request(type, { after = 4799 }) {
+      calls.push(type);
+      await setImmediate();
+      return { messages: [...(after === 1 ? [old] : []), { seq: after + 200 }], hasMore: true };
+    },
+  };
+  return { client, calls };
+}
+
+const liked = (seq, count) => ({ chat: 'chess', seq, sender: 'lea', reactions: [{ reaction: '👍', count }] });
+
+test("an old message's reactions are fetched once, however often they change", async () => {
+  const { client, calls } = recordingClient(['mal']);
+  const view = new BlockedReactions({ client, changed() {} });
+  for (let seq = 1; seq < 4000; seq += 100) view.visible(liked(seq, 1));
+  for (let count = 2; count < 30; count++) {
+    view.visible(liked(1, count));
+    await setImmediate();
+  }
+  assert.equal(calls.filter((call) => call === 'history').length, 6);
+  assert.deepEqual(view.visible(liked(1, 30)), [{ reaction: '👍', count: 1 }]);
+});
+
+test('reactions and labels cost no lookup for a user without blocks', async () => {
+  const { client, calls } = recordingClient([]);
+  const message = liked(1, 2);
+  assert.equal(new BlockedReactions({ client }).visible(message), message.reactions);
+  Object.defineProperty(client, 'chats', { get: () => calls.push('chats') && [] });
+  keepGroupLabels(Object.assign(client, { on: () => () => {} }), new Names(String), assert.fail)();
+  await setImmediate();
+  assert.deepEqual(calls, []);
+});
+
+test("after a resync, other users' previews in groups wait for the block list", () => {
+  const client = { user: 'lea', me: { blocked: [], loading: true }, pending: [] };
+  const preview = (chat, more) => {
+    const last = { chat, kind: 'text', sender: 'mal', body: 'Text', ...more };
+    return previewOf({ client, me: 'lea', names: new Names(String) }, { id: chat }, '', last).text;
+  };
+  const forwarded = { sender: 'mal' };
+  assert.deepEqual([preview('chess'), preview('d:bob:lea', { sender: 'bob', forwarded })], ['', '']);
+  assert.deepEqual([preview('chess', { sender: 'lea' }), preview('d:lea:mal')], ['Text', 'Text']);
+  client.me = { blocked: [] };
+  assert.equal(preview('chess'), 'Text');
 });
 
 test('the other members label a group that a blocked user has named', async (t) => {

@@ -26,6 +26,16 @@ export function isFromBlocked(viewer, message) {
   return blocked.includes(sender) && !chat.startsWith('d:');
 }
 
+/**
+ * Returns true if the block list, which is still loading after a resync, may hide this entry.
+ * @param {Viewer} viewer
+ * @param {Message | null} [message]
+ */
+export function awaitsBlockList({ client }, message) {
+  if (!client.me.loading || !message || message.sender === client.user) return false;
+  return Boolean(message.forwarded) || !message.chat?.startsWith('d:');
+}
+
 /** @param {Viewer} viewer @param {string[]} users */
 export const withoutBlocked = (viewer, users) => users.filter((user) => !hiddenUsers(viewer).includes(user));
 

@@ -29,13 +29,13 @@ export function usersOfReaction(entries, reaction) {
 }
 
 /**
- * Fetches the server's entries where most reactions to the messages `first` to `last` are: up to a page after them, and
+ * Fetches the server's entries where most reactions to the messages in a range of seqs are: up to a page after them, and
  * in the last page that the device lacks.
- * @param {Client} client @param {string} chat @param {number} first @param {number} last
+ * @param {Client} client @param {string} chat @param {number[]} range
  * @param {number | undefined} storedFrom
  * @param {(entries: Message[]) => void} take
  */
-async function fetchEntries(client, chat, first, last, storedFrom, take) {
+async function fetchEntries(client, chat, [first, last], storedFrom, take) {
   const fetchPage = async (/** @type {{after?: number, before?: number}} */ where) => {
     const { messages = [], hasMore } = await client.request('history', { chat, ...where, limit: PAGE });
     take(messages);
@@ -51,13 +51,23 @@ async function fetchEntries(client, chat, first, last, storedFrom, take) {
 
 const keyOf = (/** @type {Message} */ { chat, seq }) => `${chat} ${seq}`;
 
+/** Returns the lowest and the highest seq. @param {Message[]} messages */
+function rangeOf(messages) {
+  const seqs = messages.map(({ seq }) => seq);
+  return [Math.min(...seqs), Math.max(...seqs)];
+}
+
 export class BlockedReactions {
   /** @type {WeakMap<Reaction[], Lookup | null>} Null while it runs. Each change of a message replaces its reactions. */
   #lookups = new WeakMap();
-  /** @type {Map<string, Message[]>} The entries of each message's last lookup. */
+  /**
+   * Each message's last lookup. The server's entries below `fetchedBelow` do not change, so they are fetched only once.
+   * @type {Map<string, {entries: Message[], fetchedBelow: number}>}
+   */
   #remembered = new Map();
   /** @type {Map<string, Message[]>} Chat ID -> the messages of the next batch. */
   #batches = new Map();
+  #running = Promise.resolve(); // one batch runs at a time, so that other users cannot use up this user's rate limit
   #owner;
 
   /** @param {{client: Client, changed(): void}} owner */
@@ -80,7 +90,7 @@ export class BlockedReactions {
     if (!chat || chat.channel || (chat.kind === 'direct' && !blocked.includes(chat.peer))) return reactions;
 
     const lookup = chat.kind === 'group' ? this.#lookUp(message, reactions) : null;
-    const entries = lookup?.entries ?? this.#remembered.get(keyOf(message)) ?? [];
+    const entries = lookup?.entries ?? this.#remembered.get(keyOf(message))?.entries ?? [];
     const showsUnknown = lookup && !lookup.wasOffline && sender !== client.user;
     return reactions.flatMap((one) => {
       const others = usersOfReaction(entries, one.reaction).filter((user) => user !== client.user);
@@ -101,7 +111,7 @@ export class BlockedReactions {
     this.#lookups.set(reactions, null);
     const batch = this.#batches.get(message.chat) ?? [];
     this.#batches.set(message.chat, batch);
-    if (batch.push(message) === 1) Promise.resolve().then(() => this.#runBatch(message.chat, batch));
+    if (batch.push(message) === 1) this.#running = this.#running.then(() => this.#runBatch(message.chat, batch));
     return null;
   }
 
@@ -109,35 +119,36 @@ export class BlockedReactions {
   async #runBatch(chat, messages) {
     const { client } = this.#owner;
     this.#batches.delete(chat);
-    const seqs = messages.map(({ seq }) => seq);
-    const [first, last] = [Math.min(...seqs), Math.max(...seqs)];
+    const [first] = rangeOf(messages);
     const stored = await client.storedReactions(chat, first).catch(() => ({ entries: [], from: undefined }));
     /** @type {Map<number, Message>} */
     const found = new Map();
     const take = (/** @type {Message[]} */ entries) => {
       for (const entry of entries) if (entry.kind === 'reacted') found.set(entry.seq, entry);
     };
+    for (const message of messages) take(this.#remembered.get(keyOf(message))?.entries ?? []);
     take(stored.entries);
-    const isStored = (/** @type {Message} */ { seq }) => seq + 1 >= (stored.from ?? Infinity);
-    this.#finish(messages.filter(isStored), found, false);
-    if (messages.every(isStored)) return;
-    if (client.connection.live) await fetchEntries(client, chat, first, last, stored.from, take).catch(() => {});
-    this.#finish(
-      messages.filter((message) => !isStored(message)),
-      found,
-      !client.connection.live,
+    const isKnown = (/** @type {Message} */ message) =>
+      Math.max(message.seq + 1, this.#remembered.get(keyOf(message))?.fetchedBelow ?? 0) >= (stored.from ?? Infinity);
+    const unknown = messages.filter((message) => !isKnown(message));
+    this.#finish(messages.filter(isKnown), found, stored.from);
+    if (unknown.length === 0) return;
+    if (!client.connection.live) return this.#finish(unknown, found, 0, true);
+    await fetchEntries(client, chat, rangeOf(unknown), stored.from, take).then(
+      () => this.#finish(unknown, found, stored.from),
+      () => this.#finish(unknown, found, 0, !client.connection.live),
     );
   }
 
-  /** @param {Message[]} messages @param {Map<number, Message>} found @param {boolean} wasOffline */
-  #finish(messages, found, wasOffline) {
+  /** @param {Message[]} messages @param {Map<number, Message>} found */
+  #finish(messages, found, fetchedBelow = 0, wasOffline = false) {
     if (messages.length === 0) return;
     const ordered = [...found.values()].sort((a, b) => a.seq - b.seq);
     for (const message of messages) {
       const entries = ordered.filter(({ refSeq }) => refSeq === message.seq);
       this.#lookups.set(message.reactions ?? [], { entries, wasOffline });
       this.#remembered.delete(keyOf(message));
-      this.#remembered.set(keyOf(message), entries);
+      this.#remembered.set(keyOf(message), { entries, fetchedBelow });
     }
     for (const key of [...this.#remembered.keys()].slice(0, -REMEMBERED)) this.#remembered.delete(key);
     this.#owner.changed();

@@ -1,5 +1,5 @@
 // Which chats the list shows, in which order, and what their rows say.
-import { isFromBlocked } from './blocked.js';
+import { awaitsBlockList, isFromBlocked } from './blocked.js';
 import { isDeletedFromList } from './deleted_chats.js';
 import { describe, textOf } from './format.js';
 import { shownDraft } from './posting.js';
@@ -92,6 +92,7 @@ export function previewOf({ client, me, names }, chat, draft, last, pending = cl
   }
   if (!last) return { text: chat.unavailable && !chat.last ? t.notAvailable : '' };
   if (isFromBlocked({ client }, last)) return { text: t.blockedMessage };
+  if (awaitsBlockList({ client }, last)) return { text: '' };
   if (last.kind !== 'text') return { text: describe(last, names, me, chat.channel) };
   const omitsPerson = chat.kind === 'direct' && last.sender !== me;
   const { author, text } = shownOf({ client, me, names }, last, { omitsPerson });

@@ -1,6 +1,7 @@
 // The second line of a chat's row.
 import { useEffect, useState } from 'react';
 import { useClient, useDraft } from '../../../react/index.js';
+import { awaitsBlockList } from '../../../view/blocked.js';
 import { previewOf } from '../../../view/chat_list.js';
 import { findMessage } from '../../../view/find_message.js';
 import { textOf } from '../../../view/format.js';
@@ -81,6 +82,7 @@ export function usePreview(chat) {
   const client = useClient();
   const draft = useClientValue('me', () => shownDraft({ ...viewer, client }, chat, typed)); // a block hides it
   useIsFromBlocked(last); // previewOf() reads the blocked users
+  useClientValue('me', () => awaitsBlockList({ client }, last));
   const source = useForwardSource(chat.pendingMessage);
   if (chat.pendingMessage && !draft) return pendingPreview(t, chat.pendingMessage, source);
 
