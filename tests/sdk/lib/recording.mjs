@@ -71,7 +71,8 @@ class Recording {
   // Sends a request as a user, or with the API key as "backend".
   async as(user, type, fields) {
     const token = user === 'backend' ? this.#key : this.#server.token(user, { name: nameOf(user) });
-    const body = { chat: this.chat, client_msg_id: `m${++this.#requests}`, ...fields };
+    // Not every request has these default fields.
+    const body = { chat: this.chat, client_msg_id: `m${++this.#requests}`, strict: false, ...fields };
     const { frame: answer } = await this.#server.call(token, type, body);
     if (answer.type === 'error') throw new Error(`${user} ${type}: ${answer.message}`);
     return answer;
