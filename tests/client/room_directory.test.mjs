@@ -70,6 +70,26 @@ test('a room is hidden from the users who have blocked the author of its name', 
   assert.deepEqual(await found(bob), ['renamed', 'insult']);
 });
 
+test("a page that a block has emptied keeps its cursor, and an API key uses its user's blocks", async (t) => {
+  const { backend, enter, create } = site(t, 'org-emptied');
+  for (const chat of ['one', 'two', 'three', 'chess']) await create(chat, LISTED);
+  await backend.call('chat.update', { chat: 'chess', name: 'Chess club' });
+  await (await enter('bob')).block('ann');
+  async function pagesOf(scope) {
+    const pages = [];
+    for (let after = ''; pages.length === 0 || after;) {
+      const { chats = [], next } = await backend.call('chat.browse', { ...scope, after, limit: 1 });
+      pages.push(chats.map(({ chat }) => chat));
+      after = next;
+    }
+    return pages;
+  }
+  const [all, filtered] = [await pagesOf({}), await pagesOf({ as: 'bob' })];
+  assert.deepEqual(all.flat().sort(), ['chess', 'one', 'three', 'two']);
+  assert.deepEqual([filtered.flat(), filtered.length], [['chess'], all.length]);
+  assert.deepEqual(await pagesOf({ as: 'never-logged-in' }), all);
+});
+
 test('a room has the member count that its members see, which omits the app user', async (t) => {
   const { backend, enter } = site(t, 'org-app');
   await backend.call('chat.create', { chat: 'lobby', name: 'Lobby', members: ['ann'] });

@@ -105,10 +105,10 @@ test("another user's channel invitation has its badge, and a blocked user's repl
 });
 
 test('a phone that was offline during a block never shows the missed messages', async (t) => {
-  const laptop = await enter('kay');
-  const { chat } = await bob.createGroup('Chess', ['kay', 'mal']);
+  const laptop = await enter('zoe');
+  const { chat } = await bob.createGroup('Chess', ['zoe', 'mal']);
   await bob.send({ chat, body: 'Welcome' });
-  const { phone } = await open(t, 'kay', { screen: 'Chat', params: { chat } });
+  const { phone } = await open(t, 'zoe', { screen: 'Chat', params: { chat } });
   await phone.see(message('Welcome'));
   await phone.setOnline(false);
   await laptop.block('mal');
@@ -122,6 +122,30 @@ test('a phone that was offline during a block never shows the missed messages', 
   await phone.see(new RegExp(BLOCKED));
   assert.deepEqual(await phone.run(() => globalThis.blockedAtArrival), ['mal']);
   assert.doesNotMatch(`${phone.dump()} ${phone.announcements}`, /Insult/);
+});
+
+test("a new phone's chat list shows no text until the block list has arrived", async (t) => {
+  await (await enter('uma')).block('mal');
+  const [his, bobs] = [await bob.createGroup('Chess', ['uma', 'mal']), await bob.createGroup('Choir', ['uma'])];
+  await mal.send({ chat: his.chat, body: 'Insult' });
+  await bob.send({ chat: bobs.chat, body: 'Welcome' });
+  const { phone } = await open(t, 'uma', { screen: 'ChatList' }, { isOnline: false });
+  const { emit } = phone;
+  const held = [];
+  phone.emit = (name, payload) => {
+    const at = name === 'websocketMessage' ? payload.data.indexOf('{"type":"state"') : -1;
+    if (at < 0) return emit.call(phone, name, payload);
+    held.push({ ...payload, data: payload.data.slice(at) });
+    if (at > 0) emit.call(phone, name, { ...payload, data: payload.data.slice(0, at) });
+  };
+  await phone.setOnline(true);
+  await phone.until('the chats have arrived', () => held.length > 0 && phone.run(({ client }) => client.chats.length));
+  await phone.settle();
+  assert.doesNotMatch(phone.dump(), /Insult/);
+  phone.emit = emit;
+  for (const payload of held) phone.emit('websocketMessage', payload);
+  await seeRow(phone, `chat-${his.chat}`, new RegExp(BLOCKED));
+  await seeRow(phone, `chat-${bobs.chat}`, /Welcome/);
 });
 
 test('the threads of a hidden request are neither listed nor counted until the user accepts it', async (t) => {
