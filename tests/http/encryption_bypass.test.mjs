@@ -26,7 +26,8 @@ test('a user cannot encrypt a direct chat with an app user who has no keys', asy
   cluster.env.all = { CLUSTER_TENANTS: 'default org-*', EDGE_ENCRYPT_CHATS: 'anyone', EDGE_RATE: 1000 };
   const options = { encoding: 'utf8', env: environment(cluster.env.all), stdio: 'pipe' };
   const key = (...args) => execFileSync(cluster.binary, ['key', ...args, '--data', cluster.data], options).trim();
-  const make = (name, tenant = 'default') => key('make', name, '--rights', 'read,send,manage,as', '--tenant', tenant);
+  const make = (name, tenant = 'default') =>
+    key('make', name, '--user', name, '--rights', 'read,send,manage,as', '--tenant', tenant);
   const [shop, bot] = [make('shop'), make('bot')];
   make('desk', 'org-*');
   make('former');

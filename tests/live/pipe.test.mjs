@@ -243,7 +243,7 @@ test('wss:// uses TLS and verifies the certificate and host name', async () => {
   ];
   for (const [words, options, why] of wrong) {
     const chat = start(words, options);
-    chat.stdin.write('unheard\n');
+    chat.stdin.write('unheard\nunread\n');
     await until(
       'the certificate is rejected',
       () => why.test(chat.out),

@@ -133,7 +133,7 @@ describe('polling through a round-robin proxy', { concurrency: true }, () => {
       () => out,
     );
     await check({ cluster, gateway }, 'cyd', received);
-    chat.stdin.write('/quit\n');
+    chat.stdin.end();
     assert.equal((await chat.ended).code, 0, out);
   });
 });

@@ -46,7 +46,7 @@ function pair(name, url, more) {
   // In the TLS case, pad the token so that the HTTP request headers need more than one TLS record.
   const token = cluster.token(chat, name === 'tls' ? { groups: 'g'.repeat(12140) } : {});
   const people = [
-    startProgram(parley, ['chat', '--url', url, '--token', token, '--linger', '600', '--chat', `@${lib}`], more),
+    startProgram(parley, ['chat', '--url', url, '--token', token, '--chat', `@${lib}`], more),
     startProgram(join(dir, 'library'), ['relay', url, cluster.token(lib), chat], more),
   ];
   people.sent = 0;
@@ -76,7 +76,7 @@ async function finish(people) {
   for (const one of people) assert.deepEqual(one.got(), all, people.details());
   people[1].stdin.end();
   assert.equal((await people[1].ended).code, 0, people.details());
-  people[0].stdin.write('/quit\n');
+  people[0].stdin.end();
   assert.equal((await people[0].ended).code, 0, people.details());
 }
 
