@@ -63,7 +63,7 @@
     X(body,            "x    x    .    x    x    x    x    x    x    x    x    x    L    x    x    .    I") \
     X(attachments,     "x    x    .    .    .    x    x    .    x    .    x    x    L    x    x    .    T") \
     X(metadata,        "x    x    .    x    x    x    x    x    x    .    x    x    L    x    x    .    I") \
-    X(patched_keys,    "x    x    .    x    x    x    x    x    .    .    .    x    L    .    x    .    L") \
+    X(patched_keys,    "x    x    .    x    x    x    x    x    .    .    .    x    L    .    x    .    T") \
     X(mentions,        "x    x    x    x    x    x    x    e    .    .    .    x    L    x    .    .    I") \
     X(mention_all,     "x    x    .    x    x    x    .    e    .    .    .    x    x    x    .    .    I") \
     X(quote,           "x    x    x    x    x    x    .    .    .    .    .    x    L    .    .    .    T") \
@@ -74,7 +74,7 @@
     /*                  del  exp  era  row  held expo list edit fwd  quot push cli  hook mod  seal clr  undo */ \
     X(edited_ms,       "x    x    .    x    x    .    .    e    .    .    .    x    x    .    .    .    I") \
     X(edited_seq,      "x    x    .    x    .    .    .    e    .    x    .    .    .    .    .    .    .") \
-    X(text_edit,       "x    x    .    x    .    .    .    e    .    .    .    x    x    .    .    .    L") \
+    X(text_edit,       "x    x    .    x    .    .    .    e    .    .    .    x    x    .    .    .    T") \
     X(deleted,         ".    .    .    x    .    .    .    e    .    x    ~    x    x    .    .    .    T") \
     X(hidden,          ".    .    .    .    .    .    .    .    .    .    .    x    .    .    .    .    T") \
     X(withheld,        ".    .    .    .    .    .    .    .    .    .    .    .    .    .    .    .    .") \

@@ -14,7 +14,8 @@ from itertools import takewhile
 
 import state_fields
 from api import Api, Json, Rejected
-from message_losses import imported_fields, losses
+from message_fields import IMPORTED
+from message_losses import losses
 from source import Skipped, Source
 
 BATCH_MESSAGES = 200
@@ -41,6 +42,16 @@ def copy_chats(trial: Api, live: Api, chats: list[str], *, beside: bool) -> bool
 
 def _digest(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:24]
+
+
+def _imported_fields(message: Json) -> Json:
+    """An import cannot write annotations, and they may not fit into ordinary metadata, so a patch adds them later."""
+    fields = {name: message[name] for name in IMPORTED if name in message}
+    if annotated := message.get("patched_keys"):
+        fields["metadata"] = {key: value for key, value in message["metadata"].items() if key not in annotated}
+    if message.get("unedited"):
+        fields.pop("edited_ms", None)
+    return fields
 
 
 class Copy:
@@ -78,6 +89,7 @@ class Copy:
             self._step(f"delete {seq}", "message.delete", {"seq": self._seq_of(stand_in)})
         self._copy_reactions()
         self._copy_pins()
+        self._copy_annotations()
         self._hide_unreceived()
         if not source.is_direct:
             self._copy_picture()
@@ -214,7 +226,7 @@ class Copy:
             self.losses[loss].append(f"seq {message['seq']}")
         if self._seq_of(message):
             return
-        fields = imported_fields(message)
+        fields = _imported_fields(message)
         fields["client_msg_id"] = self._id_of(message["message_id"])
         if message.get("thread_only"):
             fields["thread_only"] = True
@@ -283,6 +295,12 @@ class Copy:
         for seq in self._source.summary.get("pinned", ()):
             if message := self._messages.get(seq):
                 self._step(f"pin {seq}", "message.pin", {"seq": self._seq_of(message), "ts_ms": message["ts_ms"]})
+
+    def _copy_annotations(self) -> None:
+        for seq, message in self._messages.items():
+            if patch := {key: message["metadata"][key] for key in message.get("patched_keys", ())}:
+                fields = {"seq": self._seq_of(message), "metadata_only": True, "metadata_patch": patch}
+                self._step(f"annotate {seq}", "message.edit", fields)
 
     def _hide_unreceived(self) -> None:
         """An import reaches both users of a direct chat, even with a message that a block had withheld."""

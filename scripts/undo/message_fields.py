@@ -25,6 +25,8 @@ TRANSLATED = (
     "reactions",
     "sender_alias",
     "thread_only",
+    "patched_keys",
+    "unedited",
 )
 
 # The live cluster assigns these, or derives them from the others.

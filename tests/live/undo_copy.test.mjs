@@ -11,7 +11,7 @@ import { parley, tempDir } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { operate, startUndo, undo } from '../lib/undo.mjs';
 
-const LARGE = { own: 'x'.repeat(8000) };
+const full = (key) => ({ [key]: 'x'.repeat(8192 - JSON.stringify({ [key]: '' }).length) });
 
 describe('undo copy', () => {
   const dir = tempDir('undo');
@@ -132,8 +132,22 @@ describe('undo copy', () => {
     await reply('a', gone);
     await reply('b', lost);
     await reply('c', lost);
-    await say(chat, 'ann', 'quiet', { silent: true, metadata: LARGE, metadata_patch: { note: LARGE.own } });
+    await say(chat, 'ann', 'quiet', { silent: true });
     for (const seq of [gone, lost]) await live.call('message.delete', { chat, seq });
+  }
+
+  async function createAnnotated() {
+    ids.annotated = await create({ chat: 'annotated' });
+    ids.annotatedDirect = await create({ kind: 'direct', as: 'ida' });
+    for (const chat of [ids.annotated, ids.annotatedDirect]) {
+      const patch = ({ seq }, metadata_patch) =>
+        live.call('message.edit', { chat, seq, metadata_only: true, metadata_patch });
+      await patch(await say(chat, 'bob', 'full', { metadata: full('own') }), full('note'));
+      const order = await say(chat, 'bob', 'Sell 1');
+      await live.call('message.edit', { chat, as: 'bob', seq: order.seq, body: 'Sell 10' });
+      await patch(order, { 'parley.outcome': 'Approved' });
+      await patch(await say(chat, 'bob', 'forged', { metadata: { 'parley.outcome': 'Approved' } }), { gone: null });
+    }
   }
 
   // Bob has cleared a part of each chat. Cat has cleared a whole group, as has Gil, who is banned.
@@ -155,6 +169,7 @@ describe('undo copy', () => {
     live = await operate(await startServer({ settings: { EDGE_RATE: 1000 } }), 'live');
     await createChats();
     await createThreads();
+    await createAnnotated();
     await createCleared();
     await say(await create({ chat: 'kept' }), 'ann', 'still here');
     live.server.command('backup', '--to', `${dir}/backup`);
@@ -194,8 +209,6 @@ describe('undo copy', () => {
       const { status, stderr } = await undo(['copy', chat], live, trial);
       assert.equal(status, 0, stderr);
       assert.match(stderr, /left out the mark of silent messages: seq \d+\n/);
-      assert.match(stderr, /left out annotations that do not fit into ordinary metadata: seq \d+\n/);
-      assert.deepEqual((await read({})).find(({ body }) => body === 'quiet').metadata, LARGE);
       assert.doesNotMatch(stderr, /the field/);
       assert.deepEqual(await texts({ main: true }), ['kept', 'quiet']);
       const roots = new Set((await read({})).flatMap(({ thread }) => thread ?? []));
@@ -204,6 +217,28 @@ describe('undo copy', () => {
         ['kept', 'a'],
         ['b', 'c'],
       ]);
+    }
+  });
+
+  test('annotations stay annotations, also beside full metadata', async () => {
+    const read = async ({ call }, chat) =>
+      (await call('history', { chat, as: 'bob' })).messages
+        .filter(({ kind }) => kind === 'text')
+        .map(({ body, metadata, patched_keys, edited_ms, unedited }) => ({
+          body,
+          metadata,
+          patched_keys,
+          isEdited: Boolean(edited_ms) && !unedited,
+        }));
+    const chats = [ids.annotated, ids.annotatedDirect];
+    for (let run = 0; run < 2; run++) {
+      const { status, stderr } = await undo(['copy', ...chats], live, trial);
+      assert.deepEqual([status, stderr], [0, '2 of 2 chats copied\n']);
+      for (const chat of chats) {
+        assert.deepEqual(await read(live, chat), await read(trial, chat));
+        const summary = (await live.call('chats', { as: 'bob' })).chats.find((one) => one.chat === chat);
+        assert.notEqual(summary.last.kind, 'edited');
+      }
     }
   });
 
