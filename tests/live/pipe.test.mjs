@@ -88,11 +88,17 @@ test('with --chat, every piped line is sent as it is', async () => {
 
   const mixed = await pipe('//three\n/quit\nunsent\n', [...script('form'), '--chat', '@sue']);
   assert.equal(mixed.code, 0, mixed.out);
-  for (const input of ['', '/open @sue\nlost\n']) {
-    for (const chat of ['elsewhere', 'no such name']) {
-      assert.equal((await pipe(input, [...as('form'), '--chat', chat])).code, 1, chat);
-    }
+  assert.equal((await pipe('', [...as('form'), '--chat', 'elsewhere'])).code, 1);
+  // The last one is the number of a chat in the list.
+  for (const chat of ['elsewhere', 'no such name', '1']) {
+    const failed = start([...as('form'), '--chat', chat]);
+    failed.stdin.write('/open @sue\nlost\n'); // the input stays open
+    assert.equal((await failed.ended).code, 1, chat);
+    await until('the error is printed', () => failed.err.includes(`--chat: cannot open '${chat}'`));
   }
+  // If standard input is closed, none of the client's own files may replace it.
+  const words = ['chat', ...as('form'), '--chat', '@sue'];
+  assert.equal((await run('sh', ['-c', 'exec "$@" <&-', '-', parley, ...words], { stdio: 'ignore' }).ended).code, 0);
   assert.deepEqual(await textsOf('form'), [...lines, '/three']);
 });
 

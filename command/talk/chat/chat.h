@@ -45,8 +45,10 @@ void talk_chat_set_session(talk_chat *chat, client_session *session);
 
 /* Processes one input line, without its newline. Returns false after /quit. */
 bool talk_chat_line(talk_chat *chat, const char *line);
-/* Opens a chat as /open does. Call it only while talk_chat_busy is false. */
+/* Opens a chat as /open does, but never by its number in the list. Call it only while talk_chat_busy is false. */
 void talk_chat_open_named(talk_chat *chat, const char *name);
+/* Returns true if a line of text has a destination. */
+bool talk_chat_is_open(const talk_chat *chat);
 /* Returns true if the next input line (`line`, with its newline) must wait. A line waits while a request that it may
  * depend on is pending, such as a request that creates a chat or changes a name. */
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line);

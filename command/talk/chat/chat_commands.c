@@ -148,11 +148,15 @@ void talk_chat_open_failed(talk_chat *chat)
     talk_chat_set_open(chat, "");
 }
 
+bool talk_chat_is_open(const talk_chat *chat)
+{
+    return chat->open[0] != '\0' || chat->open_peer[0] != '\0';
+}
+
 bool talk_chat_need_open(talk_chat *chat)
 {
     if (!chat->open[0]) {
-        talk_chat_fail(chat, "no chat is open (%s)",
-                       chat->conf.text_only ? "check --chat" : "/list, /open CHAT or /open @user");
+        talk_chat_fail(chat, "no chat is open%s", chat->conf.text_only ? "" : " (/list, /open CHAT or /open @user)");
     }
     return chat->open[0] != '\0';
 }
@@ -190,7 +194,7 @@ static bool do_list(talk_chat *chat, char *rest)
     return true;
 }
 
-void talk_chat_open_named(talk_chat *chat, const char *name)
+static void open_named(talk_chat *chat, const char *name)
 {
     bool next = !name[0] && chat->conf.tty;
     talk_room *room = NULL;
@@ -226,9 +230,18 @@ void talk_chat_open_named(talk_chat *chat, const char *name)
     }
 }
 
+void talk_chat_open_named(talk_chat *chat, const char *name)
+{
+    /* The caller has not seen the list. If the chat with the ID 3 is missing, the third one must not replace it. */
+    const size_t n_listed = chat->n_listed;
+    chat->n_listed = 0;
+    open_named(chat, name);
+    chat->n_listed = n_listed;
+}
+
 static bool do_open(talk_chat *chat, char *rest)
 {
-    talk_chat_open_named(chat, rest);
+    open_named(chat, rest);
     return true;
 }
 

@@ -1,4 +1,5 @@
 /* `parley chat`: parses the options, picks the token and the device, and starts the shell (shell.h). */
+#include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -91,6 +92,10 @@ int cmd_chat_run(int argc, char **argv)
     if (!cmd_args_int("linger", linger, 0, 0, 1000000, &seconds) ||
         !cmd_data_target(url, port, dir ? dir : "data", &target)) {
         return CMD_EXIT_USAGE;
+    }
+    /* Otherwise the next file that is opened would become the input, and be sent. */
+    if (fcntl(STDIN_FILENO, F_GETFD) < 0 && open("/dev/null", O_RDONLY) != STDIN_FILENO) {
+        return cmd_args_fail("standard input is closed; redirect it from /dev/null");
     }
     if (state && !talk_state_file_open(&saved, state)) {
         return 1;

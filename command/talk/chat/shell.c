@@ -42,9 +42,10 @@ typedef struct shell {
     mesh_ms linger;
     bool json;
     bool text_only;      /* no input line is a command */
-    const char *to_open; /* the chat of --chat, until it has been opened */
+    const char *to_open; /* the chat of --chat, until it is open or has failed to open */
+    bool opening;        /* that chat has been requested */
     bool rejects_input;  /* text_only is set without --chat, so a line can be neither sent nor run */
-    bool misused;        /* such a line has arrived */
+    int abort_code;      /* if not 0, the client exits with this status before it has processed any line */
     talk_state_file *state;
     uv_poll_t poll;
     uv_signal_t resumed, resized;
@@ -170,19 +171,31 @@ static void reject_lines(shell *sh)
     while (sh->in.size > 0 && (sh->in.data[0] == '\r' || sh->in.data[0] == '\n')) {
         mesh_buf_shift(&sh->in, 1);
     }
-    if (sh->in.size > 0 && !sh->misused) {
-        sh->misused = true;
+    if (sh->in.size > 0 && sh->abort_code == 0) {
+        sh->abort_code = CMD_EXIT_USAGE;
         cmd_args_fail("piped input needs --chat CHAT to send it as text, or --commands to run its commands, such as "
                       "/open; nothing was sent");
     }
 }
 
+/* A pipeline ends if its chat cannot be opened, or an endless producer would lose every line without an exit status. */
 static void open_first_chat(shell *sh)
 {
-    if (sh->to_open && !talk_chat_busy(sh->chat, (mesh_slice){ 0 })) {
-        talk_chat_open_named(sh->chat, sh->to_open);
-        sh->to_open = NULL;
+    if (sh->to_open == NULL || talk_chat_busy(sh->chat, (mesh_slice){ 0 })) {
+        return;
     }
+    if (!sh->opening) {
+        sh->opening = true;
+        talk_chat_open_named(sh->chat, sh->to_open);
+        if (talk_chat_busy(sh->chat, (mesh_slice){ 0 })) {
+            return;
+        }
+    }
+    if (!sh->edit && !talk_chat_is_open(sh->chat)) {
+        sh->abort_code = 1;
+        cmd_args_fail("--chat: cannot open '%s'; nothing was sent", sh->to_open);
+    }
+    sh->to_open = NULL;
 }
 
 static void take_lines(shell *sh)
@@ -195,7 +208,7 @@ static void take_lines(shell *sh)
         reject_lines(sh);
     }
     open_first_chat(sh);
-    while (!sh->ended && !sh->misused && sh->in.size > 0 &&
+    while (!sh->ended && sh->abort_code == 0 && sh->in.size > 0 &&
            (newline = memchr(sh->in.data, '\n', sh->in.size)) != NULL &&
            !is_busy(sh, (size_t)(newline + 1 - sh->in.data))) {
         size_t size = (size_t)(newline - sh->in.data);
@@ -303,7 +316,7 @@ static void watch_terminal(shell *sh, uv_signal_t *signal, int number)
 
 static bool finished(const shell *sh, mesh_ms now)
 {
-    if (sh->misused || mesh_loop_stopping() || client_session_state(sh->session) == CLIENT_STOPPED) {
+    if (sh->abort_code != 0 || mesh_loop_stopping() || client_session_state(sh->session) == CLIENT_STOPPED) {
         return true;
     }
     if (sh->eof && !sh->ended && now >= sh->end_at) {
@@ -419,9 +432,9 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
 
     bool interactive = sh->edit != NULL;
     talk_line_editor_destroy(&sh->edit);
-    int code = CMD_EXIT_USAGE;
-    if (!sh->misused) {
-        code = report_outcome(sh, interactive) ? 0 : 1;
+    int code = sh->abort_code;
+    if (code == 0 && !report_outcome(sh, interactive)) {
+        code = 1;
     }
     talk_chat_destroy(&sh->chat);
     talk_json_mode_destroy(&sh->bot);
