@@ -56,7 +56,8 @@ test('the commands printed at startup work in the same directory', async () => {
   child.kill('SIGTERM');
   await child.ended;
   for (const line of lines) {
-    const { status, stderr } = spawnSync('sh', ['-c', line], { cwd: top, encoding: 'utf8', input: '/list\n' });
+    const command = line.includes(' chat --user ') ? `${line} --commands` : line;
+    const { status, stderr } = spawnSync('sh', ['-c', command], { cwd: top, encoding: 'utf8', input: '/list\n' });
     assert.equal(status, 0, `${line}: ${stderr}`);
   }
 });
