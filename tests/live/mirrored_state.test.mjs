@@ -18,6 +18,7 @@ const OWN_NUMBERS = {
   ChatState: 'muted_until_ms marked_ms votes',
   Restriction: '',
   ThreadState: 'thread alert_inbox_seq',
+  ThreadReplies: '',
 };
 // All other messages of store.proto. A new one belongs either here or above.
 const OWN_ROWS = words(`
@@ -28,7 +29,7 @@ const OWN_ROWS = words(`
   RevokedRow TotalsRow PushRow DeviceRow LoginRow PersonRow LargeAvatarRow SpentRow KeyringRow KeyringDevice EvictedRow
   PublicKeysRow PrekeyRow UploadsRow MailboxRow MailboxShareRow BackupKeyRow CopyRow EraseNameRow SweepRow OutboxItem
   OutboxRow SlotRow ArchivePosition ArchiveRun ArchiveLog ArchiveBase ArchiveFile ArchiveHead ArchiveOwner
-  ArchiveDamage SearchJournalRow SearchFilterRow FindingsRow InheritedVersion`);
+  ArchiveDamage SearchJournalRow SearchFilterRow FindingsRow InheritedVersion LinkFloorRow ArchiveMarkRow`);
 
 const numbersOf = (file) =>
   [...schema(file)]

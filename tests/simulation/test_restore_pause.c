@@ -1,6 +1,7 @@
 /* Restored shards start paused and reconcile, in one scan and without a second resync. */
 #include "mesh/version.h"
 #include "scenario.h"
+#include "store/apply/channel/subscriber.h"
 #include "store/core/core_state.h"
 #include "store/kv/tables.h"
 #include "tests/simulator/salvage.h"
@@ -44,7 +45,7 @@ static void end_unchecked(sim **s_p)
 
 /* ---- what is repaired ---- */
 
-/* Gil's inbox is on one shard, and the direct chat with the peer is on the other. The chat does not exist yet. */
+/* Gil's inbox is on one shard, and the peer and their direct chat are on the other. The chat does not exist yet. */
 typedef struct pair {
     sim *s;
     sim_client *gil, *peer;
@@ -62,7 +63,7 @@ static pair new_pair(void)
     do {
         snprintf(peer, sizeof peer, "default/user%u", i++);
         mesh_id_direct("default/gil", peer, &p.chat);
-    } while (sim_shard(p.s, p.chat.s) == p.of_user);
+    } while (sim_shard(p.s, p.chat.s) == p.of_user || sim_shard(p.s, peer) == p.of_user);
     p.peer = scenario_connect(p.s, mesh_qid_bare(peer), "phone", "edge1");
     return p;
 }
@@ -178,6 +179,171 @@ TEST(unused_id_stays_unused)
     assert_true(sim_backup_again(p.s, 1 - p.of_user));
     restore_with_later(&p, p.of_user);
     assert_int_equal(member_of(&p)->vacancy, STORE_VACANCY_UNUSED);
+    sim_destroy(&p.s);
+}
+
+TEST(channel_accepts_a_subscribers_name_after_lost_changes)
+{
+    pair p = new_pair();
+    char id[sizeof(mesh_qid)];
+    const char *channel;
+    do {
+        channel = sim_chat(finished(p.s, sim_create_channel(p.peer, "news")));
+        snprintf(id, sizeof id, "default/%s", channel);
+    } while (sim_shard(p.s, id) == p.of_user);
+    finished(p.s, sim_add(p.peer, channel, "gil"));
+    assert_true(sim_backup_make(p.s));
+    finished(p.s, sim_profile(p.gil, "Lost"));
+    finished(p.s, sim_profile(p.gil, "Lost too"));
+    restore_with_later(&p, 1 - p.of_user);
+    finished(p.s, sim_profile(p.gil, "Current"));
+
+    store_fsm *fsm = fsm_of(p.s, 1 - p.of_user);
+    store_chat *chat;
+    assert_int_equal(store_chats_get(fsm->chats, id, &chat), MESH_OK);
+    assert_string_equal(store_subscriber_get(fsm, fsm->arena, chat, "default/gil")->name, "Current");
+    sim_destroy(&p.s);
+}
+
+/* ---- between the pause and the scan of the members ---- */
+
+static const char *store_of(uint32_t shard)
+{
+    return shard == 0 ? "store1" : "store2";
+}
+
+typedef struct copy {
+    bool is_salvaged; /* otherwise, both shards are restored */
+    mesh_ms kept_at;
+} copy;
+
+static copy copy_user_shard(const pair *p, bool is_salvaged)
+{
+    if (is_salvaged) {
+        return (copy){ true, sim_salvage_keep(p->s, store_of(p->of_user)) };
+    }
+    assert_true(sim_backup_make(p->s));
+    return (copy){ false, 0 };
+}
+
+/* Takes Gil's shard back to the copy, and ends the pause. The chat's shard then stalls until resume_scan. */
+static void recover_without_scan(const pair *p, copy from)
+{
+    const uint32_t of_chat = 1 - p->of_user;
+    if (from.is_salvaged) {
+        sim_salvage_image(p->s, store_of(p->of_user), SIM_SALVAGE, from.kept_at);
+    } else {
+        assert_true(sim_backup_again(p->s, of_chat) && sim_restore(p->s));
+    }
+    for (int ms = 0; fsm_of(p->s, of_chat)->reconciled[p->of_user].phase < STORE_PHASE(FOLLOWS); ms++) {
+        assert_true(ms < RECONCILE_MS);
+        sim_run(p->s, 1);
+    }
+    sim_lose(p->s, store_of(of_chat), NULL, MESH__MSG__BODY_RECONCILE_STEP, 1000);
+    WITHIN(p->s, RECONCILE_MS, fsm_of(p->s, p->of_user)->recovery == STORE_RECOVERY(DONE));
+    sim_run(p->s, 2000);
+}
+
+static void resume_scan(const pair *p)
+{
+    assert_int_equal(fsm_of(p->s, 1 - p->of_user)->reconciled[p->of_user].phase, STORE_PHASE(MEMBERS));
+    sim_lose_none(p->s);
+    wait_until_reconciled(p->s);
+}
+
+static const Client__Sent *send_to_gil(const pair *p, const char *text)
+{
+    return sim_sent(finished(p->s, sim_send(p->peer, "gil", text)));
+}
+
+static uint64_t unread_of(const pair *p, sim_client *device)
+{
+    const Client__ChatList *list = finished(p->s, sim_chats(device, 0))->answer->chats;
+    assert_int_equal(list->n_chats, 1);
+    return list->chats[0]->unread;
+}
+
+TEST(lost_block_withholds_only_the_messages_from_before_the_recovery)
+{
+    for (unsigned i = 0; i < 8; i++) {
+        const bool is_stranger = (i & 2) != 0, has_written = (i & 4) != 0;
+        pair p = new_pair();
+        if (!is_stranger) {
+            start_chat(&p);
+        }
+        const copy before = copy_user_shard(&p, i % 2 == 1);
+        finished(p.s, sim_block(p.gil, p.peer->user, true));
+        const Client__Sent *blocked = has_written ? send_to_gil(&p, "blocked") : NULL;
+        recover_without_scan(&p, before);
+        const Client__Sent *later[] = { send_to_gil(&p, "one"), send_to_gil(&p, "two"), send_to_gil(&p, "three") };
+        resume_scan(&p);
+
+        for (size_t k = 0; k < 3; k++) {
+            assert_non_null(sim_find(p.gil, later[k]->chat, later[k]->seq));
+        }
+        assert_true(blocked == NULL || sim_find(p.gil, blocked->chat, blocked->seq) == NULL);
+        assert_int_equal(unread_of(&p, p.gil), 3);
+        assert_true(reaches(&p, p.gil));
+        end_unchecked(&p.s);
+    }
+}
+
+TEST(lost_erasure_withholds_no_later_message)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        pair p = new_pair();
+        start_chat(&p);
+        const copy before = copy_user_shard(&p, i == 1);
+        erase_gil(&p);
+        recover_without_scan(&p, before);
+        sim_client *laptop = scenario_connect(p.s, "gil", "laptop", "edge1");
+        const Client__Sent *later = send_to_gil(&p, "later");
+        resume_scan(&p);
+        assert_non_null(sim_find(laptop, later->chat, later->seq));
+        assert_true(reaches(&p, laptop));
+        sim_destroy(&p.s);
+    }
+}
+
+TEST(block_whose_lifting_was_lost_applies_from_the_end_of_the_pause)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        pair p = new_pair();
+        start_chat(&p);
+        finished(p.s, sim_block(p.gil, p.peer->user, true));
+        const copy before = copy_user_shard(&p, i == 1);
+        finished(p.s, sim_block(p.gil, p.peer->user, false));
+        recover_without_scan(&p, before);
+
+        assert_true(sim_blocks(p.gil, p.peer->user));
+        assert_false(reaches(&p, p.gil));
+        resume_scan(&p);
+        assert_false(reaches(&p, p.gil));
+        sim_watch(p.peer, "gil");
+        sim_run(p.s, 5000);
+        assert_int_not_equal(sim_shows(p.peer, "gil")->state, CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE);
+        finished(p.s, sim_block(p.gil, p.peer->user, false));
+        assert_true(reaches(&p, p.gil));
+        WITHIN(p.s, RECONCILE_MS, sim_shows(p.peer, "gil")->state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE);
+        sim_destroy(&p.s);
+    }
+}
+
+TEST(restored_setting_hides_read_receipts_from_the_end_of_the_pause)
+{
+    pair p = new_pair();
+    start_chat(&p);
+    finished(p.s, sim_hide_read(p.gil, true));
+    const copy before = copy_user_shard(&p, false);
+    finished(p.s, sim_hide_read(p.gil, false));
+    recover_without_scan(&p, before);
+
+    const Client__Sent *sent = send_to_gil(&p, "read in secret");
+    finished(p.s, sim_read(p.gil, sent->chat, sent->seq));
+    resume_scan(&p);
+    assert_true(sim_state(p.peer, sent->chat)->others_read_seq < sent->seq);
+    finished(p.s, sim_hide_read(p.gil, false));
+    assert_int_equal(sim_state(p.peer, sent->chat)->others_read_seq, sent->seq);
     sim_destroy(&p.s);
 }
 

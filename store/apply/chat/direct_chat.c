@@ -10,6 +10,7 @@
 #include "store/apply/chat/messages/followers.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/chat/settings/epoch.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/notice/notice.h"
 #include "store/apply/user/chat_quota.h"
 
@@ -25,6 +26,16 @@ static bool is_direct(const store_chat *chat)
 
 /* ---- leaving and returning ---- */
 
+typedef struct position {
+    uint64_t seq;
+    uint64_t count; /* Entry.count of that entry */
+} position;
+
+static position head_of(const store_chat *chat)
+{
+    return (position){ chat->head_seq, chat->head_count };
+}
+
 static void go_away(store_chat *chat, store_member *member)
 {
     member->frozen_read_seq = member->read_seq;
@@ -33,11 +44,12 @@ static void go_away(store_chat *chat, store_member *member)
     member->n_spans -= last->from > last->to ? 1 : 0; /* discard the membership range if it contains no entry */
 }
 
-static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
+/* The member receives the entries after `at`. */
+static void come_back(store_fsm *fsm, store_chat *chat, store_member *member, position at)
 {
     store_span *last = member->n_spans > 0 ? &member->spans[member->n_spans - 1] : NULL;
     /* The member missed no entries, so resume the previous membership as if the member had never left. */
-    if (last != NULL && last->to == chat->head_seq) {
+    if (last != NULL && last->to == at.seq) {
         last->to = 0;
         member->role = MESH__ROLE__ROLE_MEMBER;
         chat->member_count++;
@@ -48,41 +60,83 @@ static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
         store_epoch_advance(fsm, chat);
     }
     store_member_merge_spans(member, 0);
-    if (store_chat_join(chat, member->user, MESH__ROLE__ROLE_MEMBER, chat->head_seq + 1, &member) == MESH_OK) {
-        member->read_count = mesh_max(member->read_count, chat->head_count); /* missed messages are not unread */
+    if (store_chat_join(chat, member->user, MESH__ROLE__ROLE_MEMBER, at.seq + 1, &member) == MESH_OK) {
+        member->read_count = mesh_max(member->read_count, at.count); /* missed messages are not unread */
         store_receipts_chat_notify_member(fsm, chat, member, false);
     }
 }
 
 /* Clears the member's unread messages and mentions. The read marker does not move, so the peer gets no read receipt. */
-static void clear_unread(store_fsm *fsm, const store_chat *chat, store_member *member)
+static void clear_unread(store_fsm *fsm, const store_chat *chat, store_member *member, position up_to)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.to = member->user;
     marks.chat = chat->id;
-    marks.read_count = member->read_count = chat->head_count;
-    marks.cleared_seq = chat->head_seq;
+    marks.read_count = member->read_count = up_to.count;
+    marks.cleared_seq = up_to.seq;
     store_notice_send(fsm, &marks);
 }
 
-/* Ends or resumes the membership of a direct chat after member->left or member->block has changed. No receipts are sent
- * to the peer, who must not learn that the member left or blocked them. */
-static void update_membership(store_fsm *fsm, store_chat *chat, store_member *member)
+static bool wants_entries(const store_chat *chat, const store_member *member)
 {
-    bool wants = !chat->deleted && !member->left && !is_odd(member->block);
+    return !chat->deleted && !member->left && !is_odd(member->block);
+}
+
+/* Ends or resumes the membership of a direct chat after member->left or member->block has changed. No receipts are sent
+ * to the peer, who must not learn that the member left or blocked them. Only a return can be before the head. */
+static void update_membership_at(store_fsm *fsm, store_chat *chat, store_member *member, position at)
+{
+    bool wants = wants_entries(chat, member);
     bool present = store_member_present(member);
     if (present && !wants) {
         go_away(chat, member);
         store_followers_on_leave(fsm, chat, member->user);
     } else if (!present && wants) {
-        come_back(fsm, chat, member);
+        come_back(fsm, chat, member, at);
     }
-    if (present != wants && member->read_count < chat->head_count && fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
-        clear_unread(fsm, chat, member);
+    if (present != wants && member->read_count < at.count && fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
+        clear_unread(fsm, chat, member, at);
     }
     store_message_retention_hold_rule(fsm, chat);
     store_chat_save_member(chat, member, fsm->rows);
     store_chat_save(chat, fsm->rows);
+}
+
+static void update_membership(store_fsm *fsm, store_chat *chat, store_member *member)
+{
+    update_membership_at(fsm, chat, member, head_of(chat));
+}
+
+/* Returns the last entry from before `ms`, but none before the member went away. A cold entry counts as older. */
+static position find_last_before(store_fsm *fsm, const store_chat *chat, const store_member *member, uint64_t ms)
+{
+    uint64_t low = mesh_max(store_member_end(member, chat->head_seq), member->erased_seq);
+    low = mesh_max(low, mesh_max(chat->deleted_seq, chat->expired_seq));
+    uint64_t high = chat->head_seq;
+    while (low < high) {
+        const uint64_t middle = high - (high - low) / 2;
+        Mesh__Entry *entry;
+        const mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, middle, STORE_ON_COLD_SKIP, &entry);
+        if (err != MESH_OK && err != MESH_NOT_FOUND) {
+            fsm->error = MESH_CORRUPT;
+        }
+        if (err == MESH_OK && entry->ts_ms >= ms) {
+            high = middle - 1;
+        } else {
+            low = middle;
+        }
+    }
+    position found = { high, chat->expired_count };
+    if (high > chat->expired_seq && store_entry_read_count(fsm, fsm->arena, chat, high, &found.count) == MESH_CORRUPT) {
+        fsm->error = MESH_CORRUPT;
+    }
+    return found;
+}
+
+void store_direct_chat_update_since(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t ms)
+{
+    const bool has_missed = chat->head_ts >= ms && wants_entries(chat, member) && !store_member_present(member);
+    update_membership_at(fsm, chat, member, has_missed ? find_last_before(fsm, chat, member, ms) : head_of(chat));
 }
 
 bool store_direct_chat_is_away(const store_chat *chat, const store_member *member)
@@ -228,19 +282,14 @@ void store_direct_chat_leave(store_fsm *fsm, store_chat *chat, const char *user)
 
 /* ---- notices ---- */
 
-void store_direct_chat_set_block(store_fsm *fsm, store_chat *chat, store_member *member, uint32_t block)
-{
-    member->block = block;
-    update_membership(fsm, chat, member);
-}
-
 static void apply_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks)
 {
     Store__MemberRow row;
     store_key key;
     store_member *member = chat != NULL ? store_chat_ensure_member(chat, marks->user) : NULL;
     if (member != NULL && marks->block > member->block) {
-        store_direct_chat_set_block(fsm, chat, member, marks->block);
+        member->block = marks->block;
+        update_membership(fsm, chat, member);
     }
     if (member != NULL) {
         return;

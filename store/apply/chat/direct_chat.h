@@ -43,7 +43,8 @@ bool store_direct_chat_is_away(const store_chat *chat, const store_member *membe
 /* Returns true if others see the member in the member list. A member who has left a direct chat or blocks the peer is
  * still listed. */
 bool store_direct_chat_is_listed(const store_chat *chat, const store_member *member);
-/* Sets the member's block counter, even to a lower value, and ends or resumes the membership accordingly. */
-void store_direct_chat_set_block(store_fsm *fsm, store_chat *chat, store_member *member, uint32_t block);
+/* Ends or resumes the membership after a reconciliation has corrected member->block or member->left. A member who
+ * returns is also entitled to the entries from the time `ms` on, which the caller delivers again. */
+void store_direct_chat_update_since(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t ms);
 
 #endif

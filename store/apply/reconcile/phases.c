@@ -90,10 +90,10 @@ static Mesh__ReconcileStep *step_of(const store_selection *s, const phase *p, co
 {
     const mesh_ring *ring = s->fsm->ring;
     Mesh__ReconcileStep *step = s->of[mesh_ring_shard_of(ring, p->owner == OF_CHAT ? item->user : item->chat)];
-    if (step != NULL) {
-        return step;
+    if (step == NULL && item->person[0] != '\0') {
+        step = s->of[mesh_ring_shard_of(ring, item->person)];
     }
-    return s->of[p->owner == OF_SHARD ? s->fsm->shard : mesh_ring_shard_of(ring, item->person)];
+    return step != NULL ? step : s->of[s->fsm->shard];
 }
 
 static void distribute(const store_selection *s, const phase *p, store_round *round)

@@ -14,6 +14,8 @@
 #include "store/apply/reconcile/reconcile_users.h"
 #include "store/apply/user/state/state_feed.h"
 
+#define US_PER_MS 1000 /* a generation is a time in microseconds (mesh/msg/generation.h) */
+
 /* Returns NULL if the chat does not exist, or on failure (see fsm->error). */
 static store_chat *find_chat(store_fsm *fsm, const char *id)
 {
@@ -81,7 +83,7 @@ void store_reconcile_chats_select_subscriber(store_selection *s, const store_sel
 {
     if (concerns_user(s, row->owner, row->second) &&
         store_scan_try_unpack(row->scan, &store__subscriber_row__descriptor, s->arena) != NULL) {
-        (void)store_selection_add(s, row->second, row->owner);
+        (void)add_member(s, row);
     }
 }
 
@@ -141,6 +143,14 @@ void store_reconcile_chats_answer(store_fsm *fsm, mesh_arena *arena, Mesh__Recon
 
 /* ---- applying ---- */
 
+/* Returns the time from which the recovered settings of the user apply, or UINT64_MAX for the present. The chat has
+ * accepted messages since then, because the pause does not cover this phase. */
+static uint64_t recovered_ms(const store_fsm *fsm, const char *user)
+{
+    const uint64_t generation = fsm->reconciled[mesh_ring_shard_of(fsm->ring, user)].generation;
+    return fsm->level >= STORE_GROUP_LEVEL_V2_1 && generation != 0 ? generation / US_PER_MS : UINT64_MAX;
+}
+
 /* A counter that has changed since the leader selected the row is newer than the answer, and stays. Receipts that the
  * chat hides stay hidden, because showing them would reveal past reads. */
 static void lower_counters(store_fsm *fsm, store_chat *chat, store_member *member, const Mesh__ReconcileItem *item)
@@ -148,7 +158,8 @@ static void lower_counters(store_fsm *fsm, store_chat *chat, store_member *membe
     const Mesh__ChatEnd *selected = item->chat_end;
     const Mesh__InboxEnd *user = item->inbox_end;
     if (item->person[0] != '\0' && member->block == selected->block && member->block > user->block) {
-        store_direct_chat_set_block(fsm, chat, member, user->block);
+        member->block = user->block;
+        store_direct_chat_update_since(fsm, chat, member, recovered_ms(fsm, member->user));
     }
     if (member->guest_version == selected->guest_version && member->guest_version > user->guest_version) {
         member->guest_version = user->guest_version;
@@ -186,6 +197,12 @@ static void match_vacancy(store_fsm *fsm, store_chat *chat, store_member *member
         member->vacancy = STORE_VACANCY_CLAIMED;
     }
     store_chat_save_member(chat, member, fsm->rows);
+    const uint64_t since = recovered_ms(fsm, member->user);
+    if (member->vacancy == STORE_VACANCY_CLAIMED && chat->head_ts >= since && !chat->deleted) {
+        member->vacancy = STORE_VACANCY_NONE; /* the message with which the user joins has been sent already */
+        member->left = false;
+        store_direct_chat_update_since(fsm, chat, member, since);
+    }
 }
 
 static void send_read_position(store_fsm *fsm, const store_chat *chat, store_member *member,
@@ -241,6 +258,12 @@ void store_reconcile_chats_apply_subscriber(store_fsm *fsm, const Mesh__Reconcil
     const Mesh__InboxEnd *inbox = item->inbox_end;
     const store_chat *chat = inbox != NULL ? find_chat(fsm, item->chat) : NULL;
     Store__SubscriberRow *row = chat != NULL ? store_subscriber_get(fsm, fsm->arena, chat, item->user) : NULL;
+    /* Without chat_end, the answer has no name_version. */
+    if (row != NULL && item->chat_end != NULL && fsm->level >= STORE_GROUP_LEVEL_V2_1 &&
+        row->name_version > mesh_max(inbox->name_version, 1)) {
+        row->name_version = inbox->name_version;
+        store_subscriber_save(fsm, chat, item->user, row);
+    }
     if (row != NULL && (inbox->roster_version < mesh_max(row->joined_version, 1) || inbox->news_seq < row->news_seq ||
                         inbox->read_count < row->read_count)) {
         store_notices_restate(fsm, chat, item->user, row);

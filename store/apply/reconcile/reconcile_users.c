@@ -49,11 +49,13 @@ void store_reconcile_users_select_position(store_selection *s, const store_selec
     }
 }
 
+/* A recovered shard selects all of its users' blocks, because it may have lost the lifting of any. */
 static void select_block(store_selection *s, const char *user, const char *person)
 {
     mesh_qid direct;
     if (mesh_qid_valid(person) && store_blocks_direct_chat(user, person, &direct)[0] != '\0' &&
-        (store_selection_concerns(s, direct.s) || store_selection_concerns(s, person))) {
+        (store_selection_concerns(s, direct.s) || store_selection_concerns(s, person) ||
+         s->of[s->fsm->shard] != NULL)) {
         store_selection_add(s, user, direct.s)->person = mesh_arena_strdup(s->arena, person);
     }
 }
@@ -141,11 +143,24 @@ static bool match_standing(store_fsm *fsm, store_user *user, const Mesh__Reconci
     return true;
 }
 
+/* If the user's shard has lost a change that shows read receipts, the chat would ignore the lower counter. */
+static void outbid_hide(const store_fsm *fsm, store_state_item *settings, const Mesh__ChatEnd *end)
+{
+    uint64_t *hide = &settings->row.settings->hide;
+    if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && *hide % 2 == 1 && end->hide % 2 == 0 && end->hide > *hide) {
+        *hide = end->hide + 1;
+        settings->changed = true;
+    }
+}
+
 static void send_what_was_lost(store_fsm *fsm, store_user *user, const Mesh__ReconcileItem *item,
                                const Store__UserChatRow *row, const Mesh__ChatState *state)
 {
     const Mesh__ChatEnd *end = item->chat_end;
-    const store_state_item *settings = user->is_placeholder ? NULL : store_state_feed_settings(fsm, user);
+    store_state_item *settings = user->is_placeholder ? NULL : store_state_feed_settings(fsm, user);
+    if (settings != NULL) {
+        outbid_hide(fsm, settings, end);
+    }
     Mesh__Marks marks = MESH__MARKS__INIT;
     const size_t empty_size = mesh_wire_size(&marks);
     if (settings != NULL && settings->row.settings->hide > end->hide) {

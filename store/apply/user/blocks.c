@@ -495,12 +495,24 @@ mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person
     return FAULT_NONE;
 }
 
+/* A recovered shard may have lost the lifting of a block, which other shards have with a higher counter. */
+static void renew_block(const store_fsm *fsm, store_state_item *item)
+{
+    Mesh__Person *person = item->row.person;
+    const uint32_t renewed = (uint32_t)store_fsm_next_toggle(fsm, person->block - 1);
+    if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && person->blocked && renewed > person->block) {
+        person->block = renewed;
+        item->changed = true;
+    }
+}
+
 void store_blocks_repeat(store_fsm *fsm, store_user *user, const char *person)
 {
-    const store_state_item *item = store_state_feed_block(fsm, user, person);
+    store_state_item *item = store_state_feed_block(fsm, user, person);
     if (item == NULL || item->row.person->block == 0) {
         return;
     }
+    renew_block(fsm, item);
     if (item->row.concealed && user->erasing != NULL) { /* another erasure would find no block to lift */
         Mesh__Handover handover = MESH__HANDOVER__INIT;
         handover.erasure = user->erasing->number;

@@ -57,7 +57,7 @@ void store_blocks_apply_post(store_fsm *fsm, const Mesh__Marks *marks);
 /* Blocks or unblocks `person`. Returns FAULT_INVALID if the user has already blocked STORE_USER_BLOCKS_MAX other users,
  * including those who were later unblocked. */
 mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on);
-/* Sends the state of the user's block of `person` again, after another shard may have lost it. */
+/* Sends the state of the user's block of `person` again, after a shard may have lost a change of it. */
 void store_blocks_repeat(store_fsm *fsm, store_user *user, const char *person);
 /* Lifts an erased user's block of `person`, if there is one, and conceals its item in the state feed. */
 void store_blocks_erase(store_fsm *fsm, store_user *user, const char *person);
