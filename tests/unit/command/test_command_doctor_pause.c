@@ -20,7 +20,8 @@ typedef struct report {
 static report diagnose(const char *awaited_metrics)
 {
     const char *metrics[SHARDS] = { PAUSED, awaited_metrics };
-    cmd_operator_facts facts[SHARDS] = { 0 };
+    char clock[] = "clock_ms=1000\n"; /* without any facts, only the first check runs */
+    cmd_operator_facts facts[SHARDS] = { { clock, 1000, 1000 } };
     mesh_conf *conf = mesh_conf_new();
     for (uint32_t i = 0; i < SHARDS; i++) {
         mesh_node_conf node = { .role = MESH_STORE, .shard = i };
