@@ -116,6 +116,27 @@ TEST(restored_block_list_applies_whichever_shard_was_copied_later)
     }
 }
 
+/* The peer's shard decides this, from its copy of Gil's block. */
+static bool gil_sees_peer(const pair *p)
+{
+    sim_run(p->s, 5000);
+    return sim_shows(p->gil, p->peer->user)->state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE;
+}
+
+TEST(lost_block_no_longer_hides_presence)
+{
+    pair p = new_pair();
+    start_chat(&p);
+    assert_true(sim_backup_make(p.s));
+    finished(p.s, sim_block(p.gil, p.peer->user, true));
+    restore_with_later(&p, 1 - p.of_user);
+    sim_watch(p.gil, p.peer->user);
+    assert_true(gil_sees_peer(&p));
+    finished(p.s, sim_block(p.gil, p.peer->user, true));
+    assert_false(gil_sees_peer(&p));
+    sim_destroy(&p.s);
+}
+
 TEST(chat_that_was_copied_earlier_hides_read_receipts_again)
 {
     pair p = new_pair();
@@ -319,12 +340,11 @@ TEST(block_whose_lifting_was_lost_applies_from_the_end_of_the_pause)
         assert_false(reaches(&p, p.gil));
         resume_scan(&p);
         assert_false(reaches(&p, p.gil));
-        sim_watch(p.peer, "gil");
-        sim_run(p.s, 5000);
-        assert_int_not_equal(sim_shows(p.peer, "gil")->state, CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE);
+        sim_watch(p.gil, p.peer->user);
+        assert_false(gil_sees_peer(&p));
         finished(p.s, sim_block(p.gil, p.peer->user, false));
         assert_true(reaches(&p, p.gil));
-        WITHIN(p.s, RECONCILE_MS, sim_shows(p.peer, "gil")->state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE);
+        assert_true(gil_sees_peer(&p));
         sim_destroy(&p.s);
     }
 }

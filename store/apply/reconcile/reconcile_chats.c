@@ -205,6 +205,22 @@ static void match_vacancy(store_fsm *fsm, store_chat *chat, store_member *member
     }
 }
 
+/* The peer's shard hides the peer's presence while it has the lost block. Only the chat can name that peer. The
+ * user's next block has a higher counter (store_fsm_next_toggle). */
+static void lift_peers_block(store_fsm *fsm, const Mesh__ReconcileItem *item)
+{
+    const uint32_t lost = item->chat_end->block, current = item->inbox_end->block;
+    if (fsm->level < STORE_GROUP_LEVEL_V2_1 || item->person[0] == '\0' || lost <= current || lost % 2 == 0 ||
+        current % 2 == 1) {
+        return;
+    }
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = item->person;
+    marks.person = item->user;
+    marks.block = lost + 1;
+    store_notice_enqueue(fsm, &marks);
+}
+
 static void send_read_position(store_fsm *fsm, const store_chat *chat, store_member *member,
                                const Mesh__InboxEnd *inbox)
 {
@@ -231,6 +247,7 @@ void store_reconcile_chats_apply_member(store_fsm *fsm, const Mesh__ReconcileIte
     if (item->inbox_end == NULL || item->chat_end == NULL) {
         return;
     }
+    lift_peers_block(fsm, item);
     store_chat *chat = find_chat(fsm, item->chat);
     if (chat == NULL && item->person[0] != '\0' && fsm->level >= STORE_GROUP_LEVEL_V2_1) {
         store_direct_chat_lower_early_block(fsm, item->chat, item->user, item->chat_end->block, item->inbox_end->block);
