@@ -1,4 +1,4 @@
-// One of three shards returns from an older copy while another is down. tests/simulation/test_reconcile.c has the rest.
+// One shard returns from an older copy. tests/simulation/test_reconcile.c has the rest.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -6,8 +6,9 @@ import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { callApi } from '../lib/api.mjs';
-import { Cluster, parley, until } from '../lib/cluster.mjs';
-import { UNLIMITED, attempt } from '../lib/cold.mjs';
+import { untilArchived } from '../lib/archive_times.mjs';
+import { Cluster, parley, run, tempDir, until } from '../lib/cluster.mjs';
+import { UNLIMITED, attempt, command } from '../lib/cold.mjs';
 
 const USERS = ['a', 'b', 'c', 'd', 'e', 'f'];
 
@@ -51,4 +52,37 @@ test('doctor names the shard that prolongs the pause, and reused seqs reach ever
   cluster.start('store3');
   await cluster.green();
   assert.deepEqual(new Set(await sendToAll('new')), new Set([3, 5]));
+});
+
+test('doctor and archive check fail if a recovery has lost a slot', async (t) => {
+  const cluster = await Cluster.up({ edges: 1, routers: 1, shards: 2 });
+  t.after(() => cluster.stop());
+  const [store, copy] = ['store2', 'copy'].map((name) => join(cluster.data, name));
+  const moveTo = (shard) => command(cluster, 'cluster', 'move-slots', '--to', shard, '--slots', '4000-4000');
+
+  await moveTo('0');
+  await cluster.term('store2');
+  cpSync(store, copy, { recursive: true });
+  cluster.start('store2');
+  await cluster.green();
+  await moveTo('1');
+  await cluster.term('store2');
+  rmSync(store, { recursive: true });
+  renameSync(copy, store);
+  execFileSync(parley, ['store', 'new-era', store], { stdio: 'pipe' });
+  cluster.start('store2');
+  await cluster.green();
+
+  const doctor = await attempt(cluster, 'doctor');
+  assert.match(doctor.text, /No shard serves 1 of the slots, such as slot 4000\./);
+  assert.equal(doctor.code, 1);
+
+  await command(cluster, 'archive', 'init', '--to', join(tempDir('archive'), 'archive'));
+  const archiver = run(parley, ['archive', '--data', cluster.data], { stdio: 'ignore' });
+  t.after(() => archiver.kill('SIGKILL'));
+  await untilArchived(cluster, 1);
+  const check = await attempt(cluster, 'archive', 'check');
+  assert.match(check.text, /the shards have disagreed on their slots since 2\S+Z, so no later time can be restored/);
+  assert.doesNotMatch(check.text, /archive good/);
+  assert.equal(check.code, 1);
 });
