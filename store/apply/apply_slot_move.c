@@ -26,6 +26,7 @@
 
 static void start_copy(store_fsm *fsm, mesh_slot slot, uint32_t shard)
 {
+    store_slot_departure_skip_lost_moves(fsm, slot);
     fsm->slots[slot].online = true;
     fsm->slots[slot].shard = shard;
     fsm->any_slot_left = true;
@@ -374,7 +375,7 @@ void store_apply_map_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
         return;
     }
     store_entry_respond_done(fsm->arena, answer);
-    if (set->move <= fsm->slots[slot].mapped) {
+    if (set->move <= fsm->slots[slot].mapped || store_slot_departure_is_stale_claim(fsm, set)) {
         return;
     }
     Mesh__Ring *ring = stored_ring(fsm);

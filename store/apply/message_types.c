@@ -623,7 +623,7 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_RECONCILE_STEP] = {
         .kind = STORE_KIND_OTHER, .apply = store_reconciliation_apply_step,
         .validate = store_reconciliation_validate_step },
-    [MESH__MSG__BODY_RECOVERY_DONE] = { .apply = store_reconciliation_end_pause, .validate = always },
+    [MESH__MSG__BODY_RECOVERY_DONE] = { .apply = store_slot_departure_end_pause, .validate = always },
 
     /* Slots that have left a recovered shard */
     [MESH__MSG__BODY_SLOTS_QUERY] = { .kind = STORE_KIND_OTHER, .validate = store_slot_departure_validate },

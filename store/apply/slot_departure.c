@@ -1,6 +1,9 @@
 /* Marks slots as departed, and finds the rows that they have left behind. */
 #include "store/apply/slot_departure.h"
 
+#include "mesh/base/num.h"
+#include "mesh/version.h"
+#include "store/apply/reconcile/reconciliation.h"
 #include "store/apply/slot_rows.h"
 
 void store_slot_departure_record(store_fsm *fsm, mesh_slot slot, uint64_t move)
@@ -84,6 +87,35 @@ bool store_slot_departure_blocks_arrival(store_fsm *fsm, const Mesh__SlotRows *p
     default:
         return false;
     }
+}
+
+static bool is_reconciled(const store_fsm *fsm)
+{
+    return fsm->level >= STORE_GROUP_LEVEL_V2_1 && fsm->recovery == STORE_RECOVERY(DONE);
+}
+
+/* Each move advances the ring's epoch, which no recovery turns back, so no lost move has a number above it. */
+void store_slot_departure_skip_lost_moves(store_fsm *fsm, mesh_slot slot)
+{
+    if (is_reconciled(fsm)) {
+        fsm->slots[slot].move = mesh_max(fsm->slots[slot].move, mesh_ring_epoch(fsm->ring));
+    }
+}
+
+void store_slot_departure_end_pause(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    store_reconciliation_end_pause(fsm, msg, answer);
+    const mesh_slot slot = store_slot_leaving(fsm);
+    if (is_reconciled(fsm) && slot < MESH_SLOTS && store_slot_is_copying(&fsm->slots[slot])) {
+        store_slot_departure_skip_lost_moves(fsm, slot);
+        store_slot_save(fsm, slot);
+        fsm->entry.slots_changed = true;
+    }
+}
+
+bool store_slot_departure_is_stale_claim(const store_fsm *fsm, const Mesh__MapSet *set)
+{
+    return is_reconciled(fsm) && set->shard != fsm->shard && store_fsm_owns(fsm, (mesh_slot)set->slot);
 }
 
 void store_slot_departure_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)

@@ -19,6 +19,16 @@ bool store_slot_departure_blocks_arrival(store_fsm *fsm, const Mesh__SlotRows *p
 /* Clears is_empty[slot] for each slot that has rows here. Reads only the slots for which it is set. */
 void store_slot_departure_find_rows(store_fsm *fsm, bool is_empty[MESH_SLOTS]);
 
+/* A slot can also have left and returned since the older data. The shard then serves it with a move number that is too
+ * low: other shards would take its next move for a finished one, and an earlier move for a later one. These three
+ * functions prevent that, once the pause of a recovered shard has ended. */
+/* Raises the slot's move number above all lost ones. Call it before a move starts, and save the slot. */
+void store_slot_departure_skip_lost_moves(store_fsm *fsm, mesh_slot slot);
+/* Handles recovery_done: ends the pause, and gives a move that was copying in the older data a new number. */
+store_fsm_handler store_slot_departure_end_pause;
+/* Returns true if another shard claims a slot that shard 0 still serves. All valid claims came during the pause. */
+bool store_slot_departure_is_stale_claim(const store_fsm *fsm, const Mesh__MapSet *set);
+
 store_fsm_handler store_slot_departure_apply; /* handles slots_departed */
 bool store_slot_departure_validate(const Mesh__Msg *msg);
 

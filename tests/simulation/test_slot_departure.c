@@ -172,6 +172,157 @@ TEST(pause_lasts_until_the_slots_are_given_up_and_the_next_leader_deletes_them)
     end(&w);
 }
 
+TEST(copy_from_before_finalize_gives_up_its_slots_during_the_pause)
+{
+    for (uint32_t shard = 0; shard < 2; shard++) {
+        world w = start((sim_conf){ .replicas = 1, .old_node = OLD_NODE });
+        create_chat(&w, 1 - shard);
+        move(&w, shard);
+        keep(&w, shard);
+        finalize(&w);
+        move(&w, 2);
+        sim_kill(w.s, "router1"); /* they forget the cluster's level */
+        sim_kill(w.s, "router2");
+        sim_salvage_image(w.s, w.kept_store, SIM_SALVAGE, w.kept_at);
+        sim_lose(w.s, w.kept_store, NULL, MESH__MSG__BODY_SLOTS_REPORT, 1000);
+        sim_start(w.s, "router1");
+        sim_start(w.s, "router2");
+        sim_run(w.s, 10000);
+        assert_int_equal(scenario_store_metric(w.s, w.kept_store, "parley_store_paused"), 1);
+
+        sim_lose_none(w.s);
+        WITHIN(w.s, WAIT_MS, sim_salvage_is_reconciled(w.s));
+        assert_int_not_equal(state_on(&w, shard), STORE_SLOT_HELD);
+        end(&w);
+    }
+}
+
+/* ---- moves that the recovered shard has forgotten ---- */
+
+TEST(slot_that_has_left_and_returned_since_the_copy_moves_again)
+{
+    for (uint32_t shard = 0; shard < 2; shard++) {
+        for (unsigned is_to_former_owner = 0; is_to_former_owner < 2; is_to_former_owner++) {
+            world w = start((sim_conf){ .replicas = 1 });
+            create_chat(&w, shard);
+            keep(&w, shard);
+            move(&w, 2);
+            move(&w, shard);
+            recover(&w, SIM_NEW_ERA);
+            post(&w, "after the recovery");
+            move(&w, is_to_former_owner ? 2 : 1 - shard);
+            assert_last_message(&w, "after the recovery");
+            assert_backup_restores(&w);
+            end(&w);
+        }
+    }
+}
+
+TEST(move_that_was_running_in_the_copy_starts_over_if_the_slot_has_returned)
+{
+    for (uint32_t shard = 0; shard < 2; shard++) {
+        world w = start((sim_conf){ .replicas = 1 });
+        create_chat(&w, shard);
+        keep(&w, shard);
+        sim_lose(w.s, "store3", NULL, MESH__MSG__BODY_SLOT_ROWS, 1000);
+        assert_true(sim_move_slot(w.s, w.slot, 2));
+        sim_run(w.s, 3000);
+        sim_disk_keep_at(w.s, w.kept_store);
+        sim_lose_none(w.s);
+        sim_heal_present(w.s);
+        WITHIN(w.s, WAIT_MS, sim_shard(w.s, w.qid) == 2 && !sim_moving(w.s));
+        move(&w, shard);
+        recover(&w, SIM_SALVAGE);
+        WITHIN(w.s, WAIT_MS, sim_shard(w.s, w.qid) == 2 && !sim_moving(w.s));
+        assert_last_message(&w, "kept");
+        end(&w);
+    }
+}
+
+static bool has_resumed(world *w, uint32_t shard)
+{
+    const char *leader = sim_leader(w->s, shard);
+    return leader != NULL && sim_store_at(w->s, leader)->fsm->recovery == STORE_RECOVERY(DONE);
+}
+
+TEST(slot_of_a_shard_that_has_started_empty_moves_again)
+{
+    world w = start((sim_conf){ .replicas = 1 });
+    create_chat(&w, 0);
+    move(&w, 1);
+    keep(&w, 1);
+    sim_salvage_image(w.s, w.kept_store, SIM_BOOTSTRAP, w.kept_at);
+    WITHIN(w.s, WAIT_MS, has_resumed(&w, 1) && sim_salvage_is_reconciled(w.s));
+    move(&w, 0);
+    assert_int_equal(state_on(&w, 0), STORE_SLOT_HELD);
+    end(&w);
+}
+
+TEST(old_copy_of_a_former_owner_does_not_take_a_slot_from_a_recovered_shard_0)
+{
+    world w = start((sim_conf){ .replicas = 1 });
+    create_chat(&w, 0);
+    keep(&w, 0);
+    move(&w, 1);
+    world former = w;
+    keep(&former, 1);
+    move(&w, 0);
+    recover(&w, SIM_NEW_ERA);
+    post(&w, "only on shard 0");
+    recover(&former, SIM_NEW_ERA);
+    sim_run(w.s, 2 * STORE_SLOT_MOVE_MAP_MS);
+    assert_last_message(&w, "only on shard 0");
+
+    move(&w, 2);
+    WITHIN(w.s, WAIT_MS, state_on(&w, 1) == STORE_SLOT_GONE);
+    assert_last_message(&w, "only on shard 0");
+    end(&w);
+}
+
+TEST(recovered_shard_0_waits_for_its_former_slot_that_is_between_two_other_shards)
+{
+    world w = start((sim_conf){ .replicas = 1 });
+    create_chat(&w, 0);
+    keep(&w, 0);
+    move(&w, 1);
+    post(&w, "after the move");
+    assert_true(sim_move_slot(w.s, w.slot, 2));
+    for (unsigned ms = 0; state_on(&w, 1) != STORE_SLOT_LEAVING; ms++) {
+        assert_true(ms < WAIT_MS);
+        sim_run(w.s, 1);
+    }
+    sim_lose(w.s, "store3", NULL, MESH__MSG__BODY_SLOT_ROWS, 1000);
+    sim_salvage_image(w.s, w.kept_store, SIM_NEW_ERA, w.kept_at);
+    sim_run(w.s, 10000);
+    assert_int_equal(state_on(&w, 2), STORE_SLOT_ARRIVING);
+    assert_int_equal(scenario_store_metric(w.s, w.kept_store, "parley_store_paused"), 1);
+
+    sim_lose_none(w.s);
+    WITHIN(w.s, WAIT_MS, sim_salvage_is_reconciled(w.s));
+    assert_last_message(&w, "after the move");
+    assert_backup_restores(&w);
+    end(&w);
+}
+
+TEST(only_copy_stays_if_both_shards_are_recovered_from_before_the_move)
+{
+    world w = start((sim_conf){ .replicas = 1 });
+    create_chat(&w, 1);
+    post(&w, "the only copy");
+    keep(&w, 1);
+    world target = w;
+    keep(&target, 2);
+    move(&w, 2);
+    sim_salvage_image(w.s, target.kept_store, SIM_NEW_ERA, target.kept_at);
+    recover(&w, SIM_NEW_ERA);
+    sim_run(w.s, 2 * STORE_SLOT_MOVE_MAP_MS);
+    assert_int_equal(state_on(&w, 1), STORE_SLOT_BY_MAP);
+    assert_true(sim_rows_with(w.s, "the only copy") > 0);
+    end(&w);
+}
+
+/* ---- stale rows ---- */
+
 TEST(text_that_was_deleted_after_the_move_is_not_copied_for_local_inboxes)
 {
     world w = start((sim_conf){ .replicas = 1 });
@@ -209,7 +360,11 @@ static world recover_with_stale_member(const char *old_node, bool has_arrived)
 static void assert_member_stays_removed(world *w)
 {
     assert_last_message(w, "secret");
-    assert_int_not_equal(answered(w, sim_history(w->gil, w->chat, 0, 0, false, 1))->state, OP_DONE);
+    const Client__Page *page = finished(w, sim_history(w->gil, w->chat, 0, 0, false, 10))->answer->page;
+    assert_true(page->n_messages > 0); /* a former member keeps the history up to the removal */
+    for (size_t i = 0; i < page->n_messages; i++) {
+        assert_string_not_equal(page->messages[i]->body, "secret");
+    }
 }
 
 TEST(removed_subscriber_does_not_return_with_the_slot)
