@@ -18,7 +18,7 @@ const store_notice_field store_notice_fields[] = {
     FIELD(read_ms, CONVERSATION, DETAIL),
     FIELD(others_delivered_seq, CONVERSATION, DETAIL),
     FIELD(others_read_seq, CONVERSATION, DETAIL),
-    FIELD(hide, CONVERSATION, DETAIL),
+    FIELD(hide, CONVERSATION, KIND),
     FIELD(sweep, CONVERSATION, KIND),
     FIELD(block, CONVERSATION, REMOVAL),
     FIELD(request, CONVERSATION, KIND),

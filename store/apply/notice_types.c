@@ -17,6 +17,7 @@
 #include "store/apply/common/announcement_list.h"
 #include "store/apply/encryption/keyring.h"
 #include "store/apply/notice_fields.h"
+#include "store/apply/reconcile/lost_marks.h"
 #include "store/apply/user/bans/ban_cleanup.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/deleted_mark.h"
@@ -199,6 +200,7 @@ const store_notice_type store_notice_types[STORE_NOTICE_KINDS] = {
     KIND(BLOCK, REMOVAL, check_block, store_presence_apply_block, NULL, .via_outbox = true),
     KIND(SWEEP, DELIVERY, check_sweep, store_receipts_scan_step, store_predict_notice_sweep, .via_outbox = true),
     KIND(LEFT, REMOVAL, check_origin, store_blocks_apply_leave, store_predict_notice_user),
+    KIND(LOST_MARKS, DELIVERY, check_from_chat, store_lost_marks_apply, store_predict_notice_user),
     KIND(ACCEPTED, DELIVERY, check_origin, store_blocks_apply_post, store_predict_notice_user),
     KIND(USER_UPDATE, DELIVERY, check_origin, store_receipts_user_apply, store_predict_notice_user),
 };

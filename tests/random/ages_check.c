@@ -229,27 +229,12 @@ static bool is_reader(const probe *pr, const sim_client *c)
     return c != pr->send->by && sim_sent(pr->send) != NULL && has_received(c, sim_sent(pr->send));
 }
 
-/* A chat keeps hiding the receipts of a user whose shard has lost that setting, because it would reveal past reads. */
-static bool may_have_lost_hiding(const sim_client *c)
-{
-    for (const sim_op *op = c->ops; op != NULL; op = op->next) {
-        if (op->request->body_case == CLIENT__REQUEST__BODY_SETTINGS && op->request->settings->hide_read &&
-            op->undone) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void check_receipt(const probe *pr, sim_client *reader)
 {
     sim_client *from = pr->send->by;
     const Client__Sent *sent = sim_sent(pr->send);
     const bool hides = sim_settings(reader)->hide_read, is_request = sim_state(reader, sent->chat)->request;
     const bool is_due = !hides && !is_request;
-    if (is_due && may_have_lost_hiding(reader)) {
-        return;
-    }
     const Client__Member *member = find_member(members_of(from, sent->chat), reader);
     const bool is_listed = member != NULL && member->read_seq >= sent->seq;
     const bool is_in_state = sim_state(from, sent->chat)->others_read_seq >= sent->seq;

@@ -34,6 +34,7 @@ store_notice_kind store_notice_kind_of(const Mesh__Marks *marks)
         [STORE_NOTICE_BLOCK] = marks->person[0] != '\0',
         [STORE_NOTICE_SWEEP] = marks->sweep != NULL,
         [STORE_NOTICE_LEFT] = marks->left_seq != 0,
+        [STORE_NOTICE_LOST_MARKS] = marks->hide != 0 || (marks->request != 0 && marks->request % 2 == 0),
         [STORE_NOTICE_ACCEPTED] = marks->request != 0,
         [STORE_NOTICE_USER_UPDATE] = true,
     };

@@ -35,6 +35,7 @@ typedef enum store_notice_kind {
     STORE_NOTICE_BLOCK,          /* to a user: another user has blocked or unblocked this one */
     STORE_NOTICE_SWEEP,          /* from a user to itself: continues a scan of the user's chats */
     STORE_NOTICE_LEFT,           /* to a user: the user has left a direct chat */
+    STORE_NOTICE_LOST_MARKS,     /* to a recovered user: the chat's `hide`, or its `request` rounded up to even */
     STORE_NOTICE_ACCEPTED,       /* to a subscriber: the user's post has accepted a message request */
     STORE_NOTICE_USER_UPDATE,    /* to a user: any combination of positions and counts in one chat */
     STORE_NOTICE_KINDS

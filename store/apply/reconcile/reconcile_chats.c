@@ -11,6 +11,7 @@
 #include "store/apply/chat/messages/redelivery.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/notice/notice.h"
+#include "store/apply/reconcile/lost_marks.h"
 #include "store/apply/reconcile/reconcile_users.h"
 #include "store/apply/user/state/state_feed.h"
 
@@ -152,7 +153,7 @@ static uint64_t recovered_ms(const store_fsm *fsm, const char *user)
 }
 
 /* A counter that has changed since the leader selected the row is newer than the answer, and stays. Receipts that the
- * chat hides stay hidden, because showing them would reveal past reads. */
+ * chat hides stay hidden (store/apply/reconcile/lost_marks.h). */
 static void lower_counters(store_fsm *fsm, store_chat *chat, store_member *member, const Mesh__ReconcileItem *item)
 {
     const Mesh__ChatEnd *selected = item->chat_end;
@@ -268,6 +269,8 @@ void store_reconcile_chats_apply_member(store_fsm *fsm, const Mesh__ReconcileIte
     if (member->left && !item->inbox_end->has_left) {
         store_direct_chat_announce_leave(fsm, chat, member);
     }
+    const bool has_lost_hiding = member->hide % 2 == 1 && member->hide > item->inbox_end->hide;
+    store_lost_marks_send(fsm, item, member->request, has_lost_hiding ? member->hide : 0);
 }
 
 void store_reconcile_chats_apply_subscriber(store_fsm *fsm, const Mesh__ReconcileItem *item)
@@ -284,5 +287,8 @@ void store_reconcile_chats_apply_subscriber(store_fsm *fsm, const Mesh__Reconcil
     if (row != NULL && (inbox->roster_version < mesh_max(row->joined_version, 1) || inbox->news_seq < row->news_seq ||
                         inbox->read_count < row->read_count)) {
         store_notices_restate(fsm, chat, item->user, row);
+    }
+    if (row != NULL) {
+        store_lost_marks_send(fsm, item, row->request, 0);
     }
 }

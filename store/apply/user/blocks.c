@@ -178,7 +178,10 @@ static void ask(store_fsm *fsm, store_user *user, const char *chat, adder by, St
         if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && !mesh_id_is_direct(chat)) {
             position->request_by = mesh_arena_strdup(fsm->arena, by.id);
         }
-        notify_request(fsm, user, chat, ++position->request);
+        position->request = fsm->level >= STORE_GROUP_LEVEL_V2_1
+                                ? (uint32_t)store_fsm_next_toggle(fsm, position->request)
+                                : position->request + 1;
+        notify_request(fsm, user, chat, position->request);
         update_feed(fsm, user, chat, true, false);
         user->has_no_requests = false;
         if (by.assigned && !user->assigned_requests) {
@@ -407,6 +410,17 @@ void store_blocks_apply_post(store_fsm *fsm, const Mesh__Marks *marks)
     store_key key;
     if (find_chat(fsm, user, marks->chat, &key, &row) == MESH_OK && row.request == marks->request) {
         answer(fsm, user, marks->chat, &row, STORE_STANDING_ANSWERED);
+        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_HOT);
+    }
+}
+
+void store_blocks_raise_request(store_fsm *fsm, const store_user *user, const char *chat, uint32_t floor)
+{
+    Store__UserChatRow row;
+    store_key key;
+    if (find_chat(fsm, user, chat, &key, &row) == MESH_OK && row.request < floor) {
+        row.request = floor + row.request % 2;
+        notify_request(fsm, user, chat, row.request);
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_HOT);
     }
 }

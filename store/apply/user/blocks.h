@@ -54,6 +54,9 @@ void store_blocks_send_name(store_fsm *fsm, const store_user *user, const char *
 void store_blocks_apply_leave(store_fsm *fsm, const Mesh__Marks *marks);
 /* Applies a channel's notice that a post by the subscriber has accepted the message request marks->request. */
 void store_blocks_apply_post(store_fsm *fsm, const Mesh__Marks *marks);
+/* If the counter of the chat's message request is below the even number `floor`, raises it without changing the
+ * request's state, and sends it to the chat. */
+void store_blocks_raise_request(store_fsm *fsm, const store_user *user, const char *chat, uint32_t floor);
 /* Blocks or unblocks `person`. Returns FAULT_INVALID if the user has already blocked STORE_USER_BLOCKS_MAX other users,
  * including those who were later unblocked. */
 mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on);

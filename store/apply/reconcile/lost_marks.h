@@ -1,0 +1,16 @@
+/* A chat can know a later state of a user than the user's recovered shard does. The chat then sends its counter, and
+ * the user's shard continues above it. Level 17. */
+#ifndef STORE_LOST_MARKS_H
+#define STORE_LOST_MARKS_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* On the chat's shard. `request` is the chat's counter of the user's message request. `hide` is its counter of hidden
+ * read receipts if they are hidden and the user's shard has lost that, and otherwise 0. */
+void store_lost_marks_send(store_fsm *fsm, const Mesh__ReconcileItem *item, uint32_t request, uint64_t hide);
+
+/* On the user's shard. A message request stays pending or accepted, and the chat follows. Hidden read receipts return
+ * to the user's settings, because showing them would reveal past reads. */
+void store_lost_marks_apply(store_fsm *fsm, const Mesh__Marks *marks);
+
+#endif

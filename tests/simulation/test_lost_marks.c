@@ -1,0 +1,176 @@
+/* A user's shard has lost a change of a message request or of hidden read receipts, and the chat's shard has not. */
+#include "scenario.h"
+#include "store/apply/channel/subscriber.h"
+#include "store/core/core_state.h"
+#include "tests/simulator/salvage.h"
+
+#define RECONCILE_MS 30000
+
+/* Gil's inbox is on one shard, and the chats with the peer are on the other. */
+typedef struct pair {
+    sim *s;
+    sim_client *gil, *peer;
+    uint32_t of_user;
+    bool is_salvaged; /* otherwise, both shards are restored */
+    mesh_ms kept_at;
+} pair;
+
+static const sim_op *finished(const sim_op *op)
+{
+    WITHIN(op->by->s, RECONCILE_MS, op->state != OP_WAITING);
+    assert_int_equal(op->state, OP_DONE);
+    sim_run(op->by->s, 2000);
+    return op;
+}
+
+static pair new_pair(bool is_salvaged)
+{
+    pair p = { .s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 30200 }) };
+    p.is_salvaged = is_salvaged;
+    p.gil = scenario_connect(p.s, "gil", "phone", "edge1");
+    p.of_user = sim_shard(p.s, "default/gil");
+    char peer[32];
+    mesh_qid chat;
+    unsigned i = 0;
+    do {
+        snprintf(peer, sizeof peer, "default/user%u", i++);
+        mesh_id_direct("default/gil", peer, &chat);
+    } while (sim_shard(p.s, chat.s) == p.of_user);
+    p.peer = scenario_connect(p.s, mesh_qid_bare(peer), "phone", "edge1");
+    return p;
+}
+
+static const char *store_of(uint32_t shard)
+{
+    return shard == 0 ? "store1" : "store2";
+}
+
+static void copy_user_shard(pair *p)
+{
+    if (p->is_salvaged) {
+        p->kept_at = sim_salvage_keep(p->s, store_of(p->of_user));
+    } else {
+        assert_true(sim_backup_make(p->s));
+    }
+}
+
+static void return_to_copy(const pair *p)
+{
+    if (p->is_salvaged) {
+        sim_salvage_image(p->s, store_of(p->of_user), SIM_SALVAGE, p->kept_at);
+    } else {
+        assert_true(sim_backup_again(p->s, 1 - p->of_user) && sim_restore(p->s));
+    }
+    WITHIN(p->s, RECONCILE_MS, sim_salvage_is_reconciled(p->s) && sim_live(p->gil) && sim_live(p->peer));
+    sim_run(p->s, 3000);
+}
+
+static const char *send_to_gil(const pair *p)
+{
+    return sim_chat(finished(sim_send(p->peer, "gil", "hello")));
+}
+
+static bool shows_receipt(const pair *p)
+{
+    const Client__Sent *sent = sim_sent(finished(sim_send(p->peer, "gil", "read me")));
+    finished(sim_read(p->gil, sent->chat, sent->seq));
+    return sim_state(p->peer, sent->chat)->others_read_seq == sent->seq;
+}
+
+TEST(request_whose_acceptance_was_lost_sends_no_receipts_until_it_is_accepted_again)
+{
+    for (unsigned i = 0; i < 4; i++) {
+        const bool is_request_lost = i >= 2; /* the repeated delivery then creates it again */
+        pair p = new_pair(i % 2 == 1);
+        finished(sim_want_requests(p.gil, true));
+        copy_user_shard(&p);
+        const char *chat = send_to_gil(&p);
+        if (!is_request_lost) {
+            copy_user_shard(&p);
+        }
+        finished(sim_chat_answer(p.gil, chat, true));
+        return_to_copy(&p);
+
+        assert_true(sim_state(p.gil, chat)->request);
+        assert_false(shows_receipt(&p));
+        finished(sim_chat_answer(p.gil, chat, true));
+        assert_true(shows_receipt(&p));
+        sim_destroy(&p.s);
+    }
+}
+
+TEST(chat_that_is_no_longer_a_request_sends_receipts)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        pair p = new_pair(i == 1);
+        copy_user_shard(&p);
+        finished(sim_want_requests(p.gil, true));
+        const char *chat = send_to_gil(&p);
+        return_to_copy(&p);
+
+        assert_false(sim_state(p.gil, chat)->request);
+        assert_true(shows_receipt(&p));
+        sim_destroy(&p.s);
+    }
+}
+
+TEST(pending_request_stays_pending)
+{
+    pair p = new_pair(true);
+    finished(sim_want_requests(p.gil, true));
+    const char *chat = send_to_gil(&p);
+    copy_user_shard(&p);
+    return_to_copy(&p);
+
+    assert_true(sim_state(p.gil, chat)->request);
+    assert_false(shows_receipt(&p));
+    finished(sim_send(p.gil, p.peer->user, "this accepts it"));
+    assert_true(shows_receipt(&p));
+    sim_destroy(&p.s);
+}
+
+static bool is_pending_in_channel(const pair *p, const char *id)
+{
+    store_fsm *fsm = sim_store_at(p->s, store_of(1 - p->of_user))->fsm;
+    store_chat *chat;
+    assert_int_equal(store_chats_get(fsm->chats, id, &chat), MESH_OK);
+    return store_subscriber_get(fsm, fsm->arena, chat, "default/gil")->request % 2 == 1;
+}
+
+TEST(channel_follows_a_subscriber_whose_acceptance_was_lost)
+{
+    pair p = new_pair(true);
+    char id[sizeof(mesh_qid)];
+    const char *channel;
+    do {
+        channel = sim_chat(finished(sim_create_channel(p.peer, "news")));
+        snprintf(id, sizeof id, "default/%s", channel);
+    } while (sim_shard(p.s, id) == p.of_user);
+    finished(sim_want_requests(p.gil, true));
+    finished(sim_add(p.peer, channel, "gil"));
+    copy_user_shard(&p);
+    finished(sim_chat_answer(p.gil, channel, true));
+    return_to_copy(&p);
+
+    assert_true(is_pending_in_channel(&p, id));
+    finished(sim_chat_answer(p.gil, channel, true));
+    assert_false(is_pending_in_channel(&p, id));
+    sim_destroy(&p.s);
+}
+
+TEST(lost_hiding_of_receipts_returns_to_the_settings)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        pair p = new_pair(i == 1);
+        send_to_gil(&p);
+        copy_user_shard(&p);
+        finished(sim_hide_read(p.gil, true));
+        return_to_copy(&p);
+
+        assert_true(sim_settings(p.gil)->hide_read);
+        assert_false(shows_receipt(&p));
+        finished(sim_hide_read(p.gil, false));
+        assert_true(shows_receipt(&p));
+        sim_destroy(&p.s);
+    }
+}
