@@ -42,7 +42,8 @@ static pair new_pair(bool is_salvaged)
 
 static const char *store_of(uint32_t shard)
 {
-    return shard == 0 ? "store1" : "store2";
+    static const char *const stores[] = { "store1", "store2", "store3" };
+    return stores[shard];
 }
 
 static void copy_user_shard(pair *p)
@@ -173,4 +174,30 @@ TEST(lost_hiding_of_receipts_returns_to_the_settings)
         assert_true(shows_receipt(&p));
         sim_destroy(&p.s);
     }
+}
+
+/* The user's shard raises its counter because of a chat on a second recovered shard. The healthy shard scans later. */
+TEST(restored_hiding_of_receipts_reaches_the_chats_of_a_healthy_shard)
+{
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 3, .seed = 30201 });
+    sim_client *gil = scenario_connect(s, "gil", "phone", "edge1"), *ann = scenario_connect(s, "ann", "phone", "edge1");
+    const uint32_t of_user = sim_shard(s, "default/gil"), second = (of_user + 1) % 3, healthy = (of_user + 2) % 3;
+    (void)scenario_group_at(s, ann, "gil", second);
+    const char *group = scenario_group_at(s, ann, "gil", healthy);
+    finished(sim_hide_read(gil, true));
+    const mesh_ms kept_at = sim_salvage_keep(s, store_of(of_user));
+    finished(sim_hide_read(gil, false));
+    const mesh_ms second_kept_at = sim_salvage_keep(s, store_of(second));
+    sim_lose(s, store_of(healthy), NULL, MESH__MSG__BODY_RECONCILE_STEP, 1000);
+    sim_salvage_image(s, store_of(second), SIM_SALVAGE, second_kept_at);
+    sim_salvage_image(s, store_of(of_user), SIM_SALVAGE, kept_at);
+    sim_run(s, 10000);
+    sim_lose_none(s);
+    WITHIN(s, RECONCILE_MS, sim_salvage_is_reconciled(s) && sim_live(gil) && sim_live(ann));
+
+    const uint64_t seq = sim_sent(finished(sim_post(ann, group, "read in secret")))->seq;
+    finished(sim_read(gil, group, seq));
+    assert_true(sim_settings(gil)->hide_read);
+    assert_true(sim_state(ann, group)->others_read_seq < seq);
+    sim_destroy(&s);
 }

@@ -7,7 +7,6 @@
 #include "store/apply/notice/notice.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/state/early_state.h"
-#include "store/apply/user/state/state_feed.h"
 
 void store_lost_marks_send(store_fsm *fsm, const Mesh__ReconcileItem *item, uint32_t request, uint64_t hide)
 {
@@ -23,22 +22,26 @@ void store_lost_marks_send(store_fsm *fsm, const Mesh__ReconcileItem *item, uint
     store_notice_enqueue(fsm, &marks);
 }
 
-static void hide_receipts(store_fsm *fsm, store_user *user, uint64_t lost)
+void store_lost_marks_hide(store_fsm *fsm, store_user *user, store_state_item *item, uint64_t lost)
 {
-    store_early_state_begin(fsm, user);
-    store_state_item *item = store_state_feed_settings(fsm, user);
-    if (item == NULL || item->row.settings->hide >= lost) {
-        return;
-    }
     Mesh__Settings *settings = item->row.settings;
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
     Mesh__Marks marks = MESH__MARKS__INIT;
     /* Another chat may have a later lost change, which the sweep must outrank too. */
-    sweep.hide = settings->hide = store_fsm_next_toggle(fsm, lost + 1);
+    sweep.hide = settings->hide = store_fsm_next_toggle(fsm, lost + lost % 2);
     settings->hide_read = item->changed = true;
     marks.to = user->id;
     marks.sweep = &sweep;
     store_chain_queue(fsm, &marks);
+}
+
+static void restore_hiding(store_fsm *fsm, store_user *user, uint64_t lost)
+{
+    store_early_state_begin(fsm, user);
+    store_state_item *item = store_state_feed_settings(fsm, user);
+    if (item != NULL && item->row.settings->hide < lost) {
+        store_lost_marks_hide(fsm, user, item, lost);
+    }
 }
 
 void store_lost_marks_apply(store_fsm *fsm, const Mesh__Marks *marks)
@@ -49,7 +52,7 @@ void store_lost_marks_apply(store_fsm *fsm, const Mesh__Marks *marks)
         return;
     }
     if (marks->hide % 2 == 1) {
-        hide_receipts(fsm, user, marks->hide);
+        restore_hiding(fsm, user, marks->hide);
     }
     if (marks->request != 0 && marks->request % 2 == 0) {
         store_blocks_raise_request(fsm, user, marks->chat, marks->request);

@@ -4,6 +4,7 @@
 #define STORE_LOST_MARKS_H
 
 #include "store/apply/model/fsm_state.h"
+#include "store/apply/user/state/state_feed.h"
 
 /* On the chat's shard. `request` is the chat's counter of the user's message request. `hide` is its counter of hidden
  * read receipts if they are hidden and the user's shard has lost that, and otherwise 0. */
@@ -12,5 +13,8 @@ void store_lost_marks_send(store_fsm *fsm, const Mesh__ReconcileItem *item, uint
 /* On the user's shard. A message request stays pending or accepted, and the chat follows. Hidden read receipts return
  * to the user's settings, because showing them would reveal past reads. */
 void store_lost_marks_apply(store_fsm *fsm, const Mesh__Marks *marks);
+/* Sets `hide_read` in the user's settings `item`, with a counter above `lost`, and sends it to all of the user's
+ * chats. */
+void store_lost_marks_hide(store_fsm *fsm, store_user *user, store_state_item *item, uint64_t lost);
 
 #endif

@@ -8,6 +8,7 @@
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/notice/notice.h"
 #include "store/apply/reconcile/chat_end.h"
+#include "store/apply/reconcile/lost_marks.h"
 #include "store/apply/reconcile/rewind.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/inbox/copy.h"
@@ -143,13 +144,13 @@ static bool match_standing(store_fsm *fsm, store_user *user, const Mesh__Reconci
     return true;
 }
 
-/* If the user's shard has lost a change that shows read receipts, the chat would ignore the lower counter. */
-static void outbid_hide(const store_fsm *fsm, store_state_item *settings, const Mesh__ChatEnd *end)
+/* If the user's shard has lost a change that shows read receipts, the chat would ignore the lower counter. All
+ * chats get the new one, because their shards correct only a counter that is ahead. */
+static void outbid_hide(store_fsm *fsm, store_user *user, store_state_item *settings, const Mesh__ChatEnd *end)
 {
-    uint64_t *hide = &settings->row.settings->hide;
-    if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && *hide % 2 == 1 && end->hide % 2 == 0 && end->hide > *hide) {
-        *hide = end->hide + 1;
-        settings->changed = true;
+    const uint64_t hide = settings->row.settings->hide;
+    if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && hide % 2 == 1 && end->hide % 2 == 0 && end->hide > hide) {
+        store_lost_marks_hide(fsm, user, settings, end->hide);
     }
 }
 
@@ -159,7 +160,7 @@ static void send_what_was_lost(store_fsm *fsm, store_user *user, const Mesh__Rec
     const Mesh__ChatEnd *end = item->chat_end;
     store_state_item *settings = user->is_placeholder ? NULL : store_state_feed_settings(fsm, user);
     if (settings != NULL) {
-        outbid_hide(fsm, settings, end);
+        outbid_hide(fsm, user, settings, end);
     }
     Mesh__Marks marks = MESH__MARKS__INIT;
     const size_t empty_size = mesh_wire_size(&marks);
