@@ -230,7 +230,11 @@ static mesh_err rewind_position(repairer *m, const char *user, const char *chat,
     if (rewound->needs_recount) {
         err = recount_deleted(m, user, chat, row);
     }
-    if (store_rewind_state(state, row, *rewound, end) && state != &none) {
+    bool has_changed = store_rewind_state(state, row, *rewound, end);
+    if (rewound->is_ahead && end->readable_seq == 0) {
+        has_changed |= store_rewind_clear_flags(state);
+    }
+    if (has_changed && state != &none) {
         restore_put_row(&m->shards[m->at], &key, item);
     }
     return err;

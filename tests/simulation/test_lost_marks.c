@@ -1,4 +1,4 @@
-/* A user's shard has lost a change of a message request or of hidden read receipts, and the chat's shard has not. */
+/* After a recovery or restore, a user's shard and a chat's shard agree on message requests and hidden read receipts. */
 #include "scenario.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/core/core_state.h"
@@ -55,6 +55,12 @@ static void copy_user_shard(pair *p)
     }
 }
 
+static void wait_until_reconciled(const pair *p)
+{
+    WITHIN(p->s, RECONCILE_MS, sim_salvage_is_reconciled(p->s) && sim_live(p->gil) && sim_live(p->peer));
+    sim_run(p->s, 3000);
+}
+
 static void return_to_copy(const pair *p)
 {
     if (p->is_salvaged) {
@@ -62,8 +68,7 @@ static void return_to_copy(const pair *p)
     } else {
         assert_true(sim_backup_again(p->s, 1 - p->of_user) && sim_restore(p->s));
     }
-    WITHIN(p->s, RECONCILE_MS, sim_salvage_is_reconciled(p->s) && sim_live(p->gil) && sim_live(p->peer));
-    sim_run(p->s, 3000);
+    wait_until_reconciled(p);
 }
 
 static const char *send_to_gil(const pair *p)
@@ -127,6 +132,21 @@ TEST(pending_request_stays_pending)
     assert_false(shows_receipt(&p));
     finished(sim_send(p.gil, p.peer->user, "this accepts it"));
     assert_true(shows_receipt(&p));
+    sim_destroy(&p.s);
+}
+
+TEST(request_ends_if_its_chat_is_restored_from_before_it)
+{
+    pair p = new_pair(false);
+    assert_true(sim_backup_make(p.s));
+    finished(sim_want_requests(p.gil, true));
+    const char *chat = send_to_gil(&p);
+    finished(sim_want_requests(p.gil, false));
+    assert_true(sim_backup_again(p.s, p.of_user) && sim_restore(p.s));
+    wait_until_reconciled(&p);
+
+    assert_true(shows_receipt(&p));
+    assert_false(sim_state(p.gil, chat)->request);
     sim_destroy(&p.s);
 }
 

@@ -125,8 +125,7 @@ static void remove_position(store_fsm *fsm, store_user *user, const char *chat, 
     store_recent_drop(&user->recent);
     store_state_item *item = store_state_feed_chat(fsm, user, chat);
     if (item != NULL) {
-        Mesh__ChatState *state = item->row.chat;
-        state->left = state->request = state->archived = state->marked_unread = false;
+        (void)store_rewind_clear_flags(item->row.chat);
         item->changed = true;
     }
 }

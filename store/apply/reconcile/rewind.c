@@ -114,3 +114,10 @@ bool store_rewind_state(Mesh__ChatState *state, const Store__UserChatRow *row, s
     }
     return changed;
 }
+
+bool store_rewind_clear_flags(Mesh__ChatState *state)
+{
+    const bool had_any = state->left || state->request || state->archived || state->marked_unread;
+    state->left = state->request = state->archived = state->marked_unread = false;
+    return had_any;
+}

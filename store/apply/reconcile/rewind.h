@@ -22,5 +22,7 @@ store_rewind store_rewind_position(Store__UserChatRow *row, const Mesh__ChatStat
 /* Call with the result of store_rewind_position, after any recount. Returns true if `state` has changed. */
 bool store_rewind_state(Mesh__ChatState *state, const Store__UserChatRow *row, store_rewind rewound,
                         const Mesh__ChatEnd *end);
+/* Call if the chat has lost the whole membership, and the row is deleted. Returns true if `state` has changed. */
+bool store_rewind_clear_flags(Mesh__ChatState *state);
 
 #endif
