@@ -210,7 +210,7 @@ static void configure(void)
         { "cluster.accounts", "on" },         { "cluster.users", "known" },   { "edge.user_search", "1" },
         { "media.dir", fuzz_dir() },          { "media.free_min_mib", "1" },  { "media.user_mib", "1" },
         { "router.presence_cache_mib", "1" }, { "edge.compress_http", "on" }, { "cluster.tenants", "default org-*" },
-        { "edge.stream_messages", "anyone" }, { "edge.reactions", "any" },
+        { "edge.stream_messages", "anyone" }, { "edge.reactions", "any" },    { "edge.encrypt_chats", "anyone" },
     };
     static const mesh_hook_conf hook = {
         .name = "unused",

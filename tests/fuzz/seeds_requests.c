@@ -121,6 +121,7 @@ static const request scenarios[] = {
     { USER, "send", "'chat':'g','client_msg_id':'r','body':'refuse'" },
     { USER, "send", "'chat':'g','client_msg_id':'c','body':'change'" },
     { USER, "chat.create", "'client_msg_id':'a','kind':'direct','members':['bob']" },
+    { USER, "chat.create", "'client_msg_id':'k','kind':'direct','members':['app'],'encrypted':true" },
     { BACKEND, "chat.create", "'as':'ann','chat':'e','client_msg_id':'b','name':'e','encrypted':true" },
     { USER, "keys.set", "'identity':'key','put':[{'id':'phone','keys':'key','fallback_key':'two'}]" },
     { USER, "keys.query", "'chat':'e'" },
