@@ -42,7 +42,7 @@ void store_link_floor_raise(store_fsm *fsm, const store_chat *chat, char *const 
     }
 }
 
-void store_link_floor_on_unban(store_fsm *fsm, const store_chat *chat, const char *user)
+void store_link_floor_record_ban(store_fsm *fsm, const store_chat *chat, const char *user)
 {
     if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && store_bans_has_removed(fsm, chat, user) &&
         store_invite_rows_exist(fsm, chat) && load(fsm, fsm->arena, chat, user) == NULL) {

@@ -132,6 +132,7 @@ static bool impose(store_fsm *fsm, store_chat *chat, const Mesh__Msg *request, b
         ban.rank = rank_of(store_subscriber_lookup_requester(fsm, fsm->arena, chat, set->user));
     }
     bool deletes = set->delete_messages && store_bans_note_deletion(fsm, chat, &ban);
+    store_link_floor_record_ban(fsm, chat, ban.user);
     store_bans_put(fsm, chat, &ban);
     store_invite_rows_prune(fsm, chat);
     if (deletes) {
@@ -202,7 +203,7 @@ void store_apply_ban(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     bool was_member = store_ban_notice_was_member(fsm, chat, set->ban->user);
     if (set->off) {
         store_invite_rows_prune(fsm, chat);
-        store_link_floor_on_unban(fsm, chat, set->ban->user);
+        store_link_floor_record_ban(fsm, chat, set->ban->user);
         store_bans_remove(fsm, chat, set->ban->user);
     } else if (!impose(fsm, chat, msg, was_member, answer)) {
         return;

@@ -366,6 +366,9 @@ TEST(ban_before_finalize_voids_the_links_of_a_subscriber_after_it_has_ended)
     ASSERT_KIND(ban(r, "ann", "eve", 0, OFF), SENT);
     fixture_sleep(r, 1000);
     ASSERT_FAULT(join(r, "dan", 1), FAULT_NOT_FOUND);
+    ASSERT_KIND(ban(r, "ann", "dan", 1000, MUTE), SENT); /* replaces the row that shows the removal */
+    fixture_sleep(r, 1000);
+    ASSERT_FAULT(join(r, "dan", 1), FAULT_NOT_FOUND);
     ASSERT_FAULT(join(r, "eve", 1), FAULT_NOT_FOUND);
     ASSERT_KIND(join(r, "cat", 1), CHAT_LIST);
     ASSERT_KIND(join(r, "fay", 1), CHAT_LIST);
