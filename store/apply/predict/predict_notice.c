@@ -4,6 +4,7 @@
 #include "store/apply/predict/predict_chat.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/predict/predict_user.h"
+#include "store/apply/user/state/state_feed.h"
 #include "store/apply/webhooks/webhook_queue.h"
 
 void store_predict_notice_chain(store_prediction *p, const Mesh__Marks *marks)
@@ -30,7 +31,12 @@ static const store_user *user_and_state(store_prediction *p, const Mesh__Marks *
 
 void store_predict_notice_user(store_prediction *p, const Mesh__Marks *marks)
 {
-    (void)user_and_state(p, marks);
+    const store_user *user = user_and_state(p, marks);
+    if (user != NULL && marks->hide != 0) {
+        store_key key;
+        store_key_state(&key, user->slot, user->id, STORE_STATE_SETTINGS);
+        store_prediction_row(p, &key);
+    }
 }
 
 void store_predict_notice_inbox(store_prediction *p, const Mesh__Marks *marks)
