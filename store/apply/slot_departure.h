@@ -20,7 +20,7 @@ bool store_slot_departure_blocks_arrival(store_fsm *fsm, const Mesh__SlotRows *p
 void store_slot_departure_find_rows(store_fsm *fsm, bool is_empty[MESH_SLOTS]);
 
 /* A slot can also have left and returned since the older data. The shard then serves it with a move number that is too
- * low: other shards would take its next move for a finished one, and an earlier move for a later one. These three
+ * low: other shards would treat its next move as finished, and an earlier move as a later one. These three
  * functions prevent that, once the pause of a recovered shard has ended. */
 /* Raises the slot's move number above all lost ones. Call it before a move starts, and save the slot. */
 void store_slot_departure_skip_lost_moves(store_fsm *fsm, mesh_slot slot);

@@ -145,7 +145,7 @@ static bool match_standing(store_fsm *fsm, store_user *user, const Mesh__Reconci
 
 /* If the user's shard has lost a change that shows read receipts, the chat would ignore the lower counter. All
  * chats get the new one, because their shards correct only a counter that is ahead. */
-static void outbid_hide(store_fsm *fsm, store_user *user, store_state_item *settings, const Mesh__ChatEnd *end)
+static void raise_hide(store_fsm *fsm, store_user *user, store_state_item *settings, const Mesh__ChatEnd *end)
 {
     const uint64_t hide = settings->row.settings->hide;
     if (fsm->level >= STORE_GROUP_LEVEL_V2_1 && hide % 2 == 1 && end->hide % 2 == 0 && end->hide > hide) {
@@ -159,7 +159,7 @@ static void send_what_was_lost(store_fsm *fsm, store_user *user, const Mesh__Rec
     const Mesh__ChatEnd *end = item->chat_end;
     store_state_item *settings = user->is_placeholder ? NULL : store_state_feed_settings(fsm, user);
     if (settings != NULL) {
-        outbid_hide(fsm, user, settings, end);
+        raise_hide(fsm, user, settings, end);
     }
     Mesh__Marks marks = MESH__MARKS__INIT;
     const size_t empty_size = mesh_wire_size(&marks);
