@@ -424,7 +424,7 @@ function clientWithPeople(live = false) {
     user: 'ann',
     url: 'https://chat.example',
     connection: { state: live ? 'online' : 'offline', live },
-    me: { contacts: {} },
+    me: { contacts: {}, blocked: [] },
     chats: [
       { id: 'd', kind: 'direct', peer: 'bob', title: 'B\u202eob' },
       { id: 'g', kind: 'group', role: 'member', memberCount: 3 },
@@ -467,7 +467,7 @@ test('names come from cached data, and only a changed name notifies', async () =
   assert.deepEqual(['cat', 'dan'].map(directory.snapshot().of), ['Bob', 'Dan']);
 
   unsubscribe();
-  await emit('me', { contacts: { bob: 'Bobby' } });
+  await emit('me', { contacts: { bob: 'Bobby' }, blocked: [] });
   assert.deepEqual([notified, directory.snapshot().labelOf('bob')], [1, 'Bobby']);
 });
 

@@ -311,7 +311,7 @@ TEST(provider_needs_a_list_unless_one_tenant_is_named)
 TEST(unmoderated_depends_on_the_webhooks_of_the_tenant_and_gets_a_note_about_downgrades)
 {
 #define HOOK "hook\n    app\n        url = https://app.example/\n        secret_file = k\n        tenant = a\n"
-#define SITE TENANTS("a b") HOOK "        before_default = allow\n"
+#define SITE TENANTS("a b") HOOK "        events = \"message versions\"\n"
 #define VALUE "encrypt_chats = unmoderated\n"
     static const char *const texts[] = {
         SITE "edge\n    " VALUE,
