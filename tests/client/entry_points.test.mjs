@@ -21,6 +21,6 @@ test('no client imports the code of the option `threads`', async () => {
 
 test('the React hooks import no table of strings', async () => {
   const parts = await optionalPartsOf('react/index.js', 'view');
-  const names = ['avatars.js', 'members.js', 'names.js', 'refresh.js', 'retry.js'];
+  const names = ['avatars.js', 'group_labels.js', 'members.js', 'names.js', 'refresh.js', 'retry.js'];
   assert.deepEqual(parts.map((path) => basename(path)).sort(), names);
 });
