@@ -23,6 +23,16 @@ bool store_slot_audit_refuses(store_core *core, const Mesh__Msg *write)
 
 /* ---- suspect slots ---- */
 
+static bool has_any(const bool *flags, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (flags[i]) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_mapped_elsewhere(const store_fsm *fsm, mesh_slot slot)
 {
     return mesh_ring_shard(fsm->ring, slot) != fsm->shard;
@@ -47,7 +57,7 @@ static void find_empty_slots(store_core *core)
         is_empty[slot] = is_empty[slot] && is_foreign;
         found[slot] = is_foreign && !is_empty[slot];
     }
-    if (memchr(found, true, sizeof found) == NULL) {
+    if (!has_any(found, MESH_SLOTS)) {
         return;
     }
     store_slot_departure_find_rows(core->fsm, found);
@@ -74,7 +84,7 @@ static void start_round(store_core *core)
 
 static bool awaits_response(const store_slot_audit *audit)
 {
-    return memchr(audit->awaits, true, sizeof audit->awaits) != NULL;
+    return has_any(audit->awaits, MESH_NODES_MAX);
 }
 
 bool store_slot_audit_is_done(const store_core *core)

@@ -286,7 +286,7 @@ static void recover_shards(ages *a)
     plan *p = a->p;
     const unsigned n = p->shards > 1 && plan_pick(p, 3) == 0 ? RECOVERED_MAX : 1;
     const unsigned first = plan_pick(p, p->shards);
-    name stores[RECOVERED_MAX];
+    name stores[RECOVERED_MAX] = { 0 };
     mesh_ms kept_at[RECOVERED_MAX];
     for (unsigned i = 0; i < n; i++) {
         const unsigned shard = (first + i) % p->shards;

@@ -51,7 +51,7 @@ static_assert(STORE_TABLE_FOLLOWERS < STORE_TABLE_FORWARD_ORIGIN, "a round compa
 static const phase *phase_of(const Mesh__ReconcileStep *step)
 {
     const bool is_in_forwards =
-        step->phase == STORE_PHASE(FOLLOWERS) && step->after.len > 0 && step->after.data[0] == forwards.table;
+        step->phase == STORE_PHASE(FOLLOWERS) && step->after.len > 0 && step->after.data[0] == (uint8_t)forwards.table;
     return is_in_forwards ? &forwards : &phases[step->phase];
 }
 
