@@ -3,6 +3,7 @@
 #include "command/operator/view.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,7 +68,7 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
         n->is_paused = cmd_metrics_sum(text, "parley_store_paused", NULL) != 0;
         n->awaited_shard = (uint32_t)cmd_metrics_sum(text, "parley_store_awaited_shard", NULL);
         n->reconcile_phase = cmd_metrics_sum(text, "parley_store_reconcile_phase", NULL);
-        n->reconcile_percent = cmd_metrics_sum(text, "parley_store_reconcile_percent", NULL);
+        n->reconcile_percent = (uint64_t)llround(100 * cmd_metrics_real(text, "parley_store_reconcile_progress_ratio"));
         n->generation = cmd_metrics_sum(text, "parley_store_generation", NULL);
         n->voters = (unsigned)cmd_metrics_sum(text, "parley_store_voters", NULL);
         at = text;

@@ -2,6 +2,7 @@
 #include "mesh/version.h"
 #include "scenario.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
 #include "store/kv/tables.h"
 #include "tests/simulator/salvage.h"
@@ -476,7 +477,7 @@ TEST(leader_reports_its_phase_and_progress)
     WITHIN(s, RECONCILE_MS, leader_metric(s, 1, "parley_store_reconcile_phase") == STORE_PHASE(POSITIONS));
     for (int ms = 0; ms < RECONCILE_MS && leader_metric(s, 1, "parley_store_reconcile_phase") == STORE_PHASE(POSITIONS);
          ms++) {
-        const unsigned long long percent = leader_metric(s, 1, "parley_store_reconcile_percent");
+        const unsigned long long percent = mesh_stats_get(fsm_of(s, 1)->stats, STORE_M_RECONCILE_PROGRESS) / 10000;
         highest = percent > highest ? percent : highest;
         assert_int_equal(leader_metric(s, 1, "parley_store_paused"), 1);
         sim_run(s, 1);

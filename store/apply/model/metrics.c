@@ -167,7 +167,9 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     GAUGE(STORE_M_AWAITED_SHARD, "awaited_shard", "While the shard is paused, the first shard that it waits for"),
     GAUGE(STORE_M_RECONCILING, "reconciling", "Recovered shards with which this shard has yet to reconcile its rows"),
     GAUGE(STORE_M_RECONCILE_PHASE, "reconcile_phase", "The leader's phase of a reconciliation, from 2 to 9; or 0"),
-    GAUGE(STORE_M_RECONCILE_PERCENT, "reconcile_percent", "Estimated progress within that phase"),
+    [STORE_M_RECONCILE_PROGRESS] = { .name = "parley_store_reconcile_progress_ratio",
+                                     .help = "Estimated share of that phase that is complete",
+                                     .type = MESH_GAUGE_US }, /* set in millionths */
     COUNTER(STORE_M_RECONCILE_ROWS, "reconcile_rows_total", "Rows that reconciliations have scanned"),
     COUNTER(STORE_M_COPIES, "copies_total", "Snapshots installed from another replica"),
     COUNTER(STORE_M_COPIES_FAILED, "copies_failed_total", "Snapshots that could not be written to this disk"),

@@ -8,9 +8,9 @@
 #define SHARDS 2
 #define LEADS "parley_store_leader{node=\"s\"} 1\nparley_store_open{node=\"s\"} 1\nparley_store_term{node=\"s\"} 1\n"
 #define PAUSED LEADS "parley_store_paused{node=\"s\"} 1\nparley_store_awaited_shard{node=\"s\"} 1\n"
-#define IN_PHASE(phase, percent)                                                                                       \
+#define IN_PHASE(phase, ratio)                                                                                         \
     LEADS "parley_store_reconcile_phase{node=\"s\"} " #phase "\n"                                                      \
-          "parley_store_reconcile_percent{node=\"s\"} " #percent "\n"
+          "parley_store_reconcile_progress_ratio{node=\"s\"} " #ratio "\n"
 
 typedef struct report {
     char text[8192];
@@ -48,12 +48,12 @@ static void expect(report r, const char *part, bool is_present)
 
 TEST(running_pause_shows_its_phase_and_progress)
 {
-    const report r = diagnose(IN_PHASE(2, 37));
+    const report r = diagnose(IN_PHASE(2, 0.37));
     expect(r, "until shard 1 has reconciled (phase 1 of 5, memberships, 37%)", true);
     expect(r, "That shard is in phase 1 of 5, memberships, 37%. Wait while this advances.", true);
     expect(r, "routers", false);
     expect(r, "check the links", false);
-    expect(diagnose(IN_PHASE(7, 10)), "(phase 5 of 5, sending its corrections)", true);
+    expect(diagnose(IN_PHASE(7, 0.1)), "(phase 5 of 5, sending its corrections)", true);
 }
 
 TEST(pause_without_progress_names_what_to_check)
