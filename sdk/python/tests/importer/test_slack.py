@@ -176,5 +176,5 @@ def test_a_dry_run_and_a_weak_key_create_no_chat(site, run):
     assert "3 users, 1 chat, 1 message." in result.out
     assert "neither text nor files" in result.out
     assert "UA" not in [user["user"] for user in site.items("user.list")]
-    assert "`users`" in run("slack", export, "--key", site.server.make_key("weak", "read,admin"), status=1).err
+    assert "`users`" in run("slack", export, "--key", site.server.make_key("weak", "read,as,admin"), status=1).err
     assert not list(site.items("chat.list"))
