@@ -1,11 +1,11 @@
-{{/* The encrypt_chats of a single process. As with `parley serve`, an upgrade keeps the value of the installation, so
-the previous release can still read the config and its backups. A chart that recorded none has written `anyone`. */}}
+{{/* The encrypt_chats of a single process. It has the effect of `unmoderated`, which a pod of the previous release
+would reject. */}}
 {{- define "parley.encryptChats" -}}
-{{- with (lookup "v1" "ConfigMap" .Release.Namespace (include "parley.name" .)).data -}}
-{{ get . "encrypt-chats" | default "anyone" }}
-{{- else -}}
-unmoderated
+{{- $policy := "anyone" -}}
+{{- range .Values.settings.hook -}}
+{{- if or .before_default (regexMatch "\\bversions\\b" (toString .events)) }}{{ $policy = "backend" }}{{ end -}}
 {{- end -}}
+{{ $policy }}
 {{- end }}
 
 {{/* The settings that .Values.settings can override. */}}

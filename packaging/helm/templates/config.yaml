@@ -11,9 +11,6 @@ data:
   {{- range $option, $secret := include "parley.seeds" . | fromJson }}
   {{ $option }}: {{ quote $secret }}
   {{- end }}
-  {{- if eq .Values.mode "single" }}
-  encrypt-chats: {{ include "parley.encryptChats" . }}
-  {{- end }}
   {{- /* upgrade-check.yaml reads these. */}}
   edges: {{ quote .Values.edges.replicas }}
   {{- if .Values.restore.from }}

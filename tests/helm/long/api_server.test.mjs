@@ -439,15 +439,3 @@ for (const [release, edges] of Object.entries({
     assert.equal(await edgesOf(release), `${count} v1`);
   });
 }
-
-test('a single pod keeps the encrypt_chats of its installation through upgrades', async () => {
-  await installPrevious('earlier', {});
-  await helm('install', 'later', {});
-  for (const [release, expected] of Object.entries({ earlier: 'anyone', later: 'unmoderated' })) {
-    for (const tag of ['v2', 'v3']) {
-      await helm('upgrade', release, withTag(tag, { upgradeCheck: { enabled: false } }));
-      const { data } = JSON.parse(await kubectl(`get configmap ${prefixOf(release)} -o json`));
-      assert.match(data['cluster.conf'], new RegExp(`encrypt_chats = "${expected}"`));
-    }
-  }
-});

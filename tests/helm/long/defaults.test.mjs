@@ -41,9 +41,16 @@ test('the values override a default, also with off', async () => {
   ]);
 });
 
-test('a new single process has encrypt_chats = unmoderated, unless the values set it', async () => {
+test('users of a single process may encrypt, unless a webhook needs the text or the values say otherwise', async () => {
   const policy = async (values) => printedSettings(parley, 'show', await renderConfig(values))['edge.encrypt_chats'];
-  assert.equal(await policy({ mode: 'single' }), 'unmoderated');
-  assert.equal(await policy({ mode: 'single', settings: { edge: { encrypt_chats: 'anyone' } } }), 'anyone');
+  const beside = (fields, edge = {}) => {
+    const app = { url: 'https://app.example/', secret_file: 'hook.key', ...fields };
+    return policy({ mode: 'single', settings: { hook: { app }, edge } });
+  };
+  assert.equal(await policy({ mode: 'single' }), 'anyone');
+  assert.equal(await beside({ events: 'message' }), 'anyone');
+  assert.equal(await beside({ events: 'message versions' }), 'backend');
+  assert.equal(await beside({ before_default: 'allow' }), 'backend');
+  assert.equal(await beside({ before_default: 'allow' }, { encrypt_chats: 'anyone' }), 'anyone');
   assert.equal(await policy({ mode: 'cluster' }), 'backend');
 });
