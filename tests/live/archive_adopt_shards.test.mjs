@@ -102,7 +102,8 @@ test('a restored cluster of two shards is protected again', async (t) => {
     rmSync(join(dir, markers[1]));
 
     startArchiver();
-    await logged(/event=archive_adopted/);
+    // Before both new bases, the shards have no time in common.
+    await logged(/event=archive_adopted.*event=archive_base_done.*event=archive_base_done/s);
     await archive('third');
     await cluster.kill('store1'); // for the next test, shard 0's archive must end before shard 1's
     await stopArchiver();
