@@ -166,7 +166,7 @@ test('a token function that hangs shows a spinner, and is reported and called ag
 
 test('a dialog covers the composer while a direct chat is slow to open, and after it has failed', async () => {
   await run(async () => {
-    const { chat } = await peer.createGroup('crew', ['abe', 'cyd']);
+    const { chat } = await peer.createGroup('crew', ['abe', 'dot']); // abe has no direct chat with dot
     const client = new ui.Client({ url: location.origin, user: 'abe', token: () => tokens.abe, file: null });
     client.createDirect = () => new Promise((done, fail) => Object.assign(window, { done, fail }));
     window.opened = [];
@@ -174,7 +174,7 @@ test('a dialog covers the composer while a direct chat is slow to open, and afte
   });
   await page.click('#a #about-group');
   const pick = async () => {
-    await page.click('#a #members [data-user=cyd]');
+    await page.click('#a #members [data-user=dot]');
     await page.locator('#a #popup [role=menuitem]').first().click();
     await see('#a dialog:modal #pick-status', 'Loading…');
   };
