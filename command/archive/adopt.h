@@ -7,7 +7,7 @@
  * The archiver adopts by itself after a restore of the archive's newest state. That restore stores a FINGERPRINT in
  * each shard (store/apply/archive_mark.h), which is a hash of the lease and of the shard's end in the archive. While
  * the fingerprints match, the cluster has all that the archive has, and no other archiver has run since. Each adoption
- * changes them, so the permission is good for only one. */
+ * changes them, so a restore permits only one. */
 #ifndef CMD_ADOPT_H
 #define CMD_ADOPT_H
 

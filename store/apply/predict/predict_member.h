@@ -25,7 +25,7 @@ void store_predict_member_profile(store_prediction *p, const char *user, bool wi
 
 /* The user's subscription and ban, which decide what the user may do. */
 void store_predict_member_access(store_prediction *p, const store_chat *chat, const char *user);
-/* The chat's invite links, and the records of the user's removal that may void them. */
+/* The chat's invite links, and the records of the user's removal that may invalidate them. */
 void store_predict_member_link(store_prediction *p, const store_chat *chat, const Mesh__ChatJoin *join);
 /* Covers store_subscriber_list. Returns true if its rows are warm. */
 bool store_predict_member_subscribers(store_prediction *p, const store_chat *chat, const char *after, uint64_t n);

@@ -418,7 +418,7 @@ static mesh_err scan_step(store_fsm *fsm, mesh_arena *arena, const Mesh__Directo
     return err;
 }
 
-/* Removes the chats whose name comes from a user whom scan->reader has blocked. */
+/* Removes the chats whose name comes from a user that scan->reader has blocked. */
 static mesh_err omit_blocked(store_fsm *fsm, mesh_arena *arena, Mesh__DirectoryScan *scan)
 {
     store_user *user;
